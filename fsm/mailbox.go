@@ -6,8 +6,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// claimMailbox does to the links, factors and address of a user what access.ClaimMailbox has decided. The caller replaces the
-// password, ends the sessions and writes the user.
+// claimMailbox applies the decision of access.ClaimMailbox to a user's links, factors and address. The caller replaces the password, ends
+// the sessions and writes the user.
 func claimMailbox(tx *store.Tx, m Meta, u *iam.User, claim access.MailboxClaim) {
 	if u.Fed { // only the center verifies an address
 		return
@@ -53,9 +53,8 @@ func isSignedIn(tx *store.Tx, m Meta, user, browser iam.ID) bool {
 
 // The rest of this file is the rule of command version 3.
 
-// proveMailbox marks the address as the user's. Somebody else may have registered with it, linked an identity and set up factors,
-// of which a passkey would outlast the new password, so they go. Factors stay if administrators rely on them: the mailbox must not
-// stand in for the factor.
+// proveMailbox marks the address as verified. A stranger may have registered with it, so linked identities and factors are removed: a
+// passkey would survive the new password. Factors stay if administrators rely on them, because the mailbox must not replace a factor.
 func proveMailbox(tx *store.Tx, m Meta, u *iam.User) {
 	removeLinks(tx, m, u)
 	if !factorsAreReliedOn(tx, *u) {

@@ -11,7 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// credentialMaker is who makes the credentials that one command writes.
+// credentialMaker identifies who creates the credentials that one command writes.
 type credentialMaker struct {
 	known  bool
 	id     iam.ID // zero for the operator
@@ -21,7 +21,7 @@ type credentialMaker struct {
 	byPassword bool
 }
 
-// passwordReviewTime is how long after somebody set another person's password a change of it keeps the record of its maker.
+// passwordReviewTime is how long the record of who set another user's password survives changes of that password.
 const passwordReviewTime = 30 * 24 * time.Hour
 
 func makerOfCommand(before *store.Reader, m Meta, cmd Command) credentialMaker {
@@ -176,11 +176,11 @@ func endOutgrownKeys(tx *store.Tx, m Meta, before *store.Reader, user iam.ID) {
 	}
 }
 
-// maxLockDownWork is how many rows a lock-down has changed when it ends no further credential. One password may add 1,400.
+// maxLockDownWork is the number of changed rows at which a lock-down stops ending credentials. One password may add 1,400 more.
 const maxLockDownWork = 500
 
-// endMadeCredentials ends what a user or client that is locked down has made for others, after the command has changed the rows since
-// begun. Where that is too much for one command, the proposer repeats the lock-down; see store.Reader.MadeBy.
+// endMadeCredentials ends the credentials that a locked-down user or client created for others. begun is tx.Changed() at the start of the
+// command. If there are too many for one command, the proposer repeats the lock-down; see store.Reader.MadeBy.
 func endMadeCredentials(tx *store.Tx, m Meta, maker iam.ID, begun int) {
 	if m.Version < 5 {
 		return

@@ -70,7 +70,7 @@ func settleMembershipsWith(tx *store.Tx, m Meta, old iam.User, u *iam.User, sour
 // defaultRoleCache remembers the answers of isDefaultRole. It is valid until a role or the settings change.
 type defaultRoleCache map[iam.ID]bool
 
-// isDefaultRole finds the role that everybody gets. It has no record, which keeps the rows of most users small.
+// isDefaultRole reports whether id is the role that every user gets. No terms are stored for it, which keeps most user rows small.
 func (cache defaultRoleCache) isDefaultRole(tx *store.Tx, id iam.ID) bool {
 	isDefault, known := cache[id]
 	if !known {
@@ -148,8 +148,8 @@ func reloadMemberships(tx *store.Tx, u *iam.User) {
 	}
 }
 
-// suspendMembershipsFrom ends what a user has at the applications that only a provider's memberships opened. The memberships stay,
-// and count again when the provider is enabled; the sessions must not come back with them.
+// suspendMembershipsFrom ends a user's access to the applications that depended on a provider's memberships. The memberships stay, and
+// count again when the provider is enabled; the sessions must not come back with them.
 func suspendMembershipsFrom(tx *store.Tx, m Meta, user, provider iam.ID) {
 	if m.Version < access.MembershipTermsSince {
 		return

@@ -7,8 +7,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// maxRemembered bounds the applications that a browser session remembers. Of those before, only the ones that still have a
-// session are told of its end.
+// maxRemembered limits the applications that a browser session remembers. Older applications are notified of its end only if they still
+// have a session.
 const maxRemembered = 50
 
 // remember adds an application to those that are told when the browser session ends. Their sessions at Keystone are not enough
@@ -20,8 +20,7 @@ func remember(b iam.Browser, client iam.ID) iam.Browser {
 	return b
 }
 
-// notify has the client of a session told that the login has ended, if it asks for that (OpenID Connect Back-Channel Logout
-// 1.0 §2.5).
+// notify queues a logout notice for the session's client, if the client wants one (OpenID Connect Back-Channel Logout 1.0 §2.5).
 func notify(tx *store.Tx, m Meta, s iam.Session) {
 	if s.Browser.IsZero() {
 		return
@@ -53,8 +52,7 @@ func notifyClient(tx *store.Tx, m Meta, s iam.Session, client iam.Client) {
 // MaxNotices bounds the notices that one SettleNotices is about.
 const MaxNotices = 500
 
-// SettleNotices records what came of logout notices: those that arrived, or were given up, are forgotten; the others are tried
-// again later.
+// SettleNotices records the delivery results of logout notices. Delivered and abandoned notices are deleted; the rest are retried later.
 type SettleNotices struct {
 	Done  []iam.LogoutNotice `cbor:"1,keyasint,omitempty"`
 	Later []iam.LogoutNotice `cbor:"2,keyasint,omitempty"` // with the next time and the number of tries

@@ -11,7 +11,7 @@ import (
 // accounts stay, so that the person cannot sign up again under the same name or identity. It is idempotent.
 type OffboardUser struct {
 	ID        iam.ID `cbor:"1,keyasint"`
-	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.
@@ -59,7 +59,7 @@ func markOffboarded(tx *store.Tx, user iam.ID, at iam.Time) {
 	tx.PutRuleMarks(marks)
 }
 
-// Offboarded returns a user with the activity, roles and groups that OffboardUser leaves.
+// Offboarded returns the user with the status, roles and groups that remain after OffboardUser.
 func Offboarded(r *store.Reader, u iam.User) iam.User {
 	settings, _ := r.Settings()
 	everybody, _ := r.RoleByName(settings.DefaultRole)

@@ -10,11 +10,11 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// IssueOneTimeCode makes a code good that stands in for a second factor at one sign-in, and the one before it void. Invariant: the
-// factors of the user stay, and the code opens nothing without the first factor. Its value is the iam.Time at which it expires.
+// IssueOneTimeCode stores a code that replaces the second factor for one sign-in, and invalidates the previous code. Invariant: the user's
+// factors stay, and the code is useless without the first factor. Its value is the iam.Time at which it expires.
 type IssueOneTimeCode struct {
 	User      iam.ID `cbor:"1,keyasint"`
-	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as of UpdateUser: the maker's rights were checked against this row
+	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser: the maker's rights were checked against this row
 	Digest    []byte `cbor:"3,keyasint"`
 	Seconds   int64  `cbor:"4,keyasint"`
 	Maker     iam.ID `cbor:"5,keyasint,omitzero"` // see iam.EmailToken

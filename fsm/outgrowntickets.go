@@ -6,8 +6,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// A link or code works only while its maker could still make it. This file ends it for good when its maker loses a role or a group
-// that it needs, so that it does not work again when the maker gets that back.
+// A link or code works only while its creator has the permission to create it. This file revokes it when the creator loses a required role
+// or group, so that it stays invalid if the creator regains the permission.
 
 // ticketKinds are the credentials that somebody passes on to a person, with the audit entry for their end.
 var ticketKinds = map[iam.CredentialType]struct {

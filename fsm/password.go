@@ -9,7 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// NewPassword is the hash of a new password, and what its choice was made against.
+// NewPassword holds the hash of a new password and the hash that it replaces.
 type NewPassword struct {
 	Hash string `cbor:"1,keyasint"`
 	// OldHash is the hash that it replaces. The new password was compared with that one and those before
@@ -26,7 +26,7 @@ func (p NewPassword) validate() error {
 	return nil
 }
 
-// fits refuses a change that was made against another password than the user has.
+// fits refuses the change if the user's password hash is no longer OldHash.
 func (p NewPassword) fits(u iam.User) error {
 	if subtle.ConstantTimeCompare([]byte(p.OldHash), []byte(u.PasswordHash)) != 1 {
 		return iam.Errorf(iam.PreconditionFailed, "The new password was not saved, because another request changed the password first. Try again.")
@@ -34,8 +34,8 @@ func (p NewPassword) fits(u iam.User) error {
 	return nil
 }
 
-// set gives the user the new password. What was sent to the mailbox to reset the old one is void, and so is
-// another address that was asked for: whoever fears for the account changes the password.
+// set stores the new password. It also cancels any pending password reset or email change, because a user may be changing the password to
+// stop an account takeover.
 func (p NewPassword) set(tx *store.Tx, m Meta, u iam.User) {
 	u = u.WithHash(p.Hash, p.Remember)
 	u.PasswordChangedAt, u.UpdatedAt, u.Version = m.At, m.At, m.Index
@@ -45,14 +45,13 @@ func (p NewPassword) set(tx *store.Tx, m Meta, u iam.User) {
 	tx.DeleteTicket(iam.ChangeEmail, u.ID)
 }
 
-// ChangePassword is a person's own change, who has proven the present password. Invariant: the other
-// sessions end, for whoever changes a password may do so because somebody else knows the old one. Its
-// value is the number of sessions that it ended.
+// ChangePassword changes the password of a user who has entered the current one. Invariant: the user's other sessions end, because somebody
+// else may know the old password. Its value is the number of sessions that it ended.
 type ChangePassword struct {
 	ID          iam.ID      `cbor:"1,keyasint"`
 	New         NewPassword `cbor:"2,keyasint"`
-	KeepSession iam.ID      `cbor:"3,keyasint"` // the session that goes on
-	// KeepBrowser is the browser session that goes on, with the sessions of its applications. Zero: that of KeepSession.
+	KeepSession iam.ID      `cbor:"3,keyasint"` // the session to keep
+	// KeepBrowser is the browser session to keep, with its applications' sessions. Zero means the browser of KeepSession.
 	KeepBrowser iam.ID `cbor:"4,keyasint,omitzero"`
 }
 
@@ -85,7 +84,7 @@ func (c *ChangePassword) apply(tx *store.Tx, m Meta) (any, error) {
 	voidMailed(tx, m, u.ID)
 	endLegacyOf(tx, m, u.ID)
 	forgetDevices(tx, u.ID)
-	revokeIssued(tx, m, iam.RevokedUser, u.ID.String()) // reaches tokens without a session alone
+	revokeIssued(tx, m, iam.RevokedUser, u.ID.String()) // affects only tokens without a session
 	c.New.set(tx, m, u)
 	return ended, nil
 }
@@ -112,12 +111,12 @@ func (c *ChangePassword) endOtherLogins(tx *store.Tx, m Meta) int {
 	return ended
 }
 
-// SetPassword is an administrator's change of somebody's password. Invariant: a lock after failed sign-ins is
-// lifted, and none of its sessions goes on. Its value is the number of sessions that it ended.
+// SetPassword is an administrator's change of a user's password. Invariant: a lock after failed sign-ins is lifted, and all of the user's
+// sessions end. Its value is the number of sessions that it ended.
 type SetPassword struct {
 	ID        iam.ID      `cbor:"1,keyasint"`
 	New       NewPassword `cbor:"2,keyasint"`
-	IfVersion uint64      `cbor:"3,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64      `cbor:"3,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.
@@ -154,7 +153,7 @@ func (c *SetPassword) apply(tx *store.Tx, m Meta) (any, error) {
 	return c.New.afresh(tx, m, u), nil
 }
 
-// afresh sets the password of an account that somebody else may be in: nothing of before goes on.
+// afresh sets the password of an account that may be compromised, and revokes its sessions and tokens.
 func (p NewPassword) afresh(tx *store.Tx, m Meta, u iam.User) (ended int) {
 	if access.OpenedByHelpDesk(momentOf(tx, m), u) {
 		recoverAccount(tx, m, &u)

@@ -18,7 +18,7 @@ type SetPosix struct {
 	Choice  iam.PosixChoice `cbor:"3,keyasint"`
 	// FromSource says that a directory has made the choice; see iam.PosixIdentity.SourceMark.
 	FromSource bool   `cbor:"4,keyasint,omitempty"`
-	IfVersion  uint64 `cbor:"5,keyasint,omitempty"` // of a user, as of UpdateUser
+	IfVersion  uint64 `cbor:"5,keyasint,omitempty"` // of a user, as in UpdateUser
 }
 
 // Kind implements Command.
@@ -35,7 +35,7 @@ func (c *SetPosix) Validate() error {
 	if c.Choice.IsZero() {
 		return iam.Errorf(iam.InvalidRequest, "The request needs a POSIX name, a UID or a GID.")
 	}
-	if c.FromSource { // which is checked field by field
+	if c.FromSource { // takePosixOfSource checks each field separately
 		return nil
 	}
 	return c.Choice.Check(c.IsGroup)
@@ -102,7 +102,7 @@ func (o posixOwner) row(tx *store.Tx) (iam.PosixIdentity, bool) {
 	return iam.PosixIdentity{Owner: o.id, IsGroup: o.isGroup}, true
 }
 
-// choosePosix gives an owner a choice that checkPosixChoice has passed, and assigns what the owner then still lacks.
+// choosePosix stores a choice that has passed checkPosixChoice, and assigns a name or number if one is still missing.
 func choosePosix(tx *store.Tx, m Meta, owner posixOwner, choice iam.PosixChoice) (changed bool) {
 	old, _ := owner.row(tx)
 	p := withPosixChoice(old, choice)
@@ -149,7 +149,7 @@ func takePosixOfSource(tx *store.Tx, m Meta, owner posixOwner, theirs iam.PosixC
 	return changed, refused
 }
 
-// withPosixChoice keeps what it replaces among the former names and numbers.
+// withPosixChoice applies a choice, and adds the replaced values to the former names and numbers.
 func withPosixChoice(p iam.PosixIdentity, choice iam.PosixChoice) iam.PosixIdentity {
 	if choice.Name != "" && choice.Name != p.Name {
 		p = withoutPosixName(p)

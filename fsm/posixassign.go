@@ -166,7 +166,7 @@ func freePosixName(tx *store.Tx, owner posixOwner, number uint32) string {
 	return name
 }
 
-// posixNameIsFree leaves a name to the user or group that is called exactly so, unless that has another POSIX name already.
+// posixNameIsFree reports whether owner can have name. A user or group with that name has priority until it has a POSIX name.
 func posixNameIsFree(tx *store.Tx, owner posixOwner, name string) bool {
 	if holder, held := tx.PosixNameHolder(owner.isGroup, name); held {
 		return holder.Owner == owner.id
@@ -200,7 +200,7 @@ func posixRange(tx *store.Tx) (state iam.PosixState, end uint32) {
 	return state, end
 }
 
-// posixNumbersToSkip uses the epoch as its clock, because a restore numbers that by the second.
+// posixNumbersToSkip uses the epoch number as its clock, because a restore derives that number from the time in seconds.
 func posixNumbersToSkip(tx *store.Tx) uint32 {
 	epoch, _ := tx.Epoch()
 	gap := tx.PosixRange().MaxGap()
@@ -221,8 +221,8 @@ func nextPosixNumber(tx *store.Tx) uint32 {
 	return 0
 }
 
-// notePosixNumber continues after a number that was chosen, as by the import of an export. One that is far ahead would use up the range,
-// and is skipped when its turn comes.
+// notePosixNumber advances the counter to an explicitly chosen number, such as an imported one. Jumping far ahead would use up the range,
+// so a distant number is instead skipped when the counter reaches it.
 func notePosixNumber(tx *store.Tx, chosen uint32) {
 	state, end := posixRange(tx)
 	isJustAhead := chosen > state.Last && chosen <= end && chosen-state.Last <= tx.PosixRange().MaxGap()

@@ -7,10 +7,10 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// movePosixRange prepares for another range, and writes nothing if it refuses that. Users and groups keep their numbers.
+// movePosixRange prepares the switch to a new range. It writes nothing if it returns an error. Users and groups keep their numbers.
 func movePosixRange(tx *store.Tx, next iam.PosixRange) error {
 	var reserved []iam.PosixIdentity
-	if next != iam.DefaultPosixRange { // whose two numbers nobody can choose
+	if next != iam.DefaultPosixRange { // nobody can choose the default range's two reserved numbers anyway
 		reserved = []iam.PosixIdentity{reservedGroupNumber(iam.PosixSharedGroup, next.First), reservedGroupNumber(iam.HostSudoGroupName, next.Last)}
 	}
 	for _, p := range reserved {

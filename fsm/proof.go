@@ -10,28 +10,28 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Proof is one thing by which a user has shown who they are. The node that was asked has verified it, which may have taken a
-// while. apply checks that it still holds: a proof that was withdrawn in between opens no session. What is good once is spent in
-// the same log entry, so that it cannot be used twice, on whatever nodes.
+// Proof is one credential that a user has presented. The node that received the request has verified it, which may have taken a while, so
+// apply checks that it has not been revoked since. A single-use proof is consumed in the same log entry, so that it cannot be used twice,
+// even on different nodes.
 type Proof struct {
 	Method string `cbor:"1,keyasint"` // one of the methods below
 	Hash   string `cbor:"2,keyasint"` // of a password: the stored hash that it matched
 	// Rehashed replaces Hash when that is weaker than the policy asks for.
 	Rehashed string `cbor:"3,keyasint,omitempty"`
 
-	Factor iam.ID `cbor:"4,keyasint,omitzero"`  // that was used
+	Factor iam.ID `cbor:"4,keyasint,omitzero"`  // the factor that was used
 	Step   int64  `cbor:"5,keyasint,omitempty"` // of an authenticator app: the 30-second step of the code
-	// Digest is the SHA-256 of a recovery code, or of the challenge that a passkey has signed, or it is that of a code that was sent.
+	// Digest is the SHA-256 of a recovery code or of the challenge that a passkey signed, or the digest of a sent code.
 	Digest   []byte `cbor:"6,keyasint,omitempty"`
 	Counter  uint32 `cbor:"7,keyasint,omitempty"` // of a passkey
 	Verified bool   `cbor:"8,keyasint,omitempty"` // the passkey has verified its user
-	// Synced is what the passkey says about being copied to other devices, if that is not what its row says.
+	// Synced is whether the passkey says that it can be copied to other devices. It is nil if that matches the stored factor.
 	Synced *bool `cbor:"140,keyasint,omitzero"`
 
-	Provider iam.ID `cbor:"9,keyasint,omitzero"`   // that has said who somebody is …
-	Subject  string `cbor:"10,keyasint,omitempty"` // … by this name
-	Multiple bool   `cbor:"11,keyasint,omitempty"` // and that it has checked more than one factor
-	// SAML is the login there, if the provider uses SAML. It may end this one.
+	Provider iam.ID `cbor:"9,keyasint,omitzero"`   // the provider that authenticated the user
+	Subject  string `cbor:"10,keyasint,omitempty"` // the user's identifier at the provider
+	Multiple bool   `cbor:"11,keyasint,omitempty"` // the provider checked more than one factor
+	// SAML identifies the login at a SAML provider. A logout there may end this login too.
 	SAML *iam.SAMLLogin `cbor:"12,keyasint,omitempty"`
 }
 
@@ -102,7 +102,7 @@ func (p Proof) holds(tx *store.Tx, m Meta, u iam.User) bool {
 	return false
 }
 
-// firstHolds is holds for a password and for the word of a provider.
+// firstHolds reports whether a proof by password or by provider is still valid.
 func (p Proof) firstHolds(m access.Moment, u iam.User) bool {
 	if p.Method == ByPassword {
 		atDirectory := m.Version >= 4 && access.OwnerOf(m.State, u).IsDirectory()
@@ -161,7 +161,7 @@ func (p Proof) spend(tx *store.Tx, m Meta, u *iam.User) {
 	}
 }
 
-// trackDrift records where the clock of an authenticator app stands, by the step of the code that it has just shown.
+// trackDrift records an authenticator app's clock drift, based on the time step of its latest code.
 func trackDrift(m Meta, f *iam.Factor) {
 	if m.Version >= 4 && f.Kind == iam.FactorTOTP {
 		f.Drift = f.TOTP.DriftOf(f.Step, m.At)
@@ -177,7 +177,7 @@ func (p Proof) wasAnswered(tx *store.Tx, f iam.Factor) bool {
 	return again
 }
 
-// answer remembers the challenge in the row of the passkey, which every login writes: a row of its own would cost as much again.
+// answer records the challenge in the passkey's row, which every login writes anyway. A separate row would double the cost.
 func (p Proof) answer(tx *store.Tx, m Meta, f *iam.Factor) {
 	f.Answered = slices.DeleteFunc(f.Answered, func(a iam.Answered) bool { return a.ExpiresAt <= m.At })
 	if len(f.Answered) >= iam.MaxAnswered {
@@ -196,7 +196,7 @@ type assurance struct {
 	openedBy []iam.Credential
 }
 
-// strength is that of the proofs together with what was proven before, which is nothing for a new login.
+// strength combines the proofs with the earlier assurance, which is zero for a new login.
 func strength(tx *store.Tx, user iam.ID, proofs []Proof, before assurance) assurance {
 	l := assurance{amr: slices.Clone(before.amr)}
 	passkey, second := before.acr == iam.ACRPasskey, before.acr == iam.ACRSecondFactor

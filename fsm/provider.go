@@ -12,7 +12,7 @@ import (
 // whose issuer is no more than an address, can move. Its value is the iam.Provider.
 type PutProvider struct {
 	Provider  iam.Provider `cbor:"1,keyasint"`
-	IfVersion uint64       `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64       `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.
@@ -165,7 +165,7 @@ func putLink(tx *store.Tx, m Meta, l iam.Link) {
 	tx.PutLink(l)
 }
 
-// UnlinkIdentity takes from a user the identity at a provider. Invariant: a way to log in remains.
+// UnlinkIdentity removes a user's link to a provider. Invariant: the user still has a way to log in.
 type UnlinkIdentity struct {
 	User     iam.ID `cbor:"1,keyasint"`
 	Provider iam.ID `cbor:"2,keyasint"`

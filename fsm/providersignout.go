@@ -45,7 +45,7 @@ func beginSignOut(tx *store.Tx, m Meta, old, p iam.Provider) *iam.ProviderSignOu
 	return advanceSignOut(tx, m, p.ID, iam.ProviderSignOut{Kind: kind, DropMemberships: drops})
 }
 
-// maxSignOutWork is how many rows a command has changed when it takes no further user. One user may add 1,300.
+// maxSignOutWork is the number of changed rows at which a command stops signing out users. One user may add 1,300 more.
 const maxSignOutWork = 700
 
 // advanceSignOut signs out the next users of a provider. It returns what is left to do, or nil.

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Receipt says that no node answers by what a command took away any more: each member of the cluster
-// has confirmed that it knows, or the time is over for which it may answer without asking.
+// Receipt confirms that a revocation is in effect on every node: each cluster member has either acknowledged it, or has run out of the time
+// for which it may answer on its own.
 type Receipt struct {
 	Index     uint64        `cbor:"1,keyasint"` // the log index that every answer reflects from now on
-	Confirmed int           `cbor:"2,keyasint"` // so many members said that they know, the leader among them
+	Confirmed int           `cbor:"2,keyasint"` // members that acknowledged, including the leader
 	Members   int           `cbor:"3,keyasint"`
 	Waited    time.Duration `cbor:"4,keyasint"` // from the commit to the last confirmation
 
@@ -23,7 +23,7 @@ type Receipts struct {
 	all *Receipt
 }
 
-// Add takes one more; nil is none.
+// Add merges a receipt into the collection. It ignores nil.
 func (r *Receipts) Add(one *Receipt) {
 	if r == nil || one == nil {
 		return
@@ -41,7 +41,7 @@ func (r *Receipts) Add(one *Receipt) {
 	r.all.Waited += one.Waited
 }
 
-// Receipt is the receipt of everything together, and nil when there is none.
+// Receipt returns the combined receipt, or nil if none was added.
 func (r *Receipts) Receipt() *Receipt {
 	if r == nil {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// ReviewSessions ends more sessions and API keys of the people who lost an application by a change of a group or of its access rules. The leader
-// repeats it while store.Reader.HasReviewWork. Invariant: a session ends if and only if its application has failed to admit it at some
-// moment, whatever was given back since, and none of these can be continued meanwhile.
+// ReviewSessions ends the next batch of sessions and API keys of users who lost an application when a group or access rule changed. The
+// leader repeats it while store.Reader.HasReviewWork. Invariant: a session ends if and only if its application would have refused it at
+// some point, even if access was restored since. No such session can be continued meanwhile.
 type ReviewSessions struct{}
 
 // Kind implements Command.
@@ -30,13 +30,13 @@ func (*ReviewSessions) apply(tx *store.Tx, m Meta) (any, error) {
 	return nil, nil
 }
 
-// One step looks at up to maxReviewed sessions, and takes no further one when it has changed maxReviewWork rows.
+// One step stops after checking maxReviewed sessions or changing maxReviewWork rows.
 const (
 	maxReviewed   = 1000
 	maxReviewWork = 500
 )
 
-// beginReview has the sessions of a client looked at, after some people may have lost it.
+// beginReview schedules a review of a client's sessions, because some users may have lost access to it.
 func beginReview(tx *store.Tx, m Meta, c iam.Client) {
 	review, pending := tx.Review(c.ID)
 	switch {
@@ -48,14 +48,14 @@ func beginReview(tx *store.Tx, m Meta, c iam.Client) {
 	}
 }
 
-// keepChangedAccess is keepPastAccess for a row that may say the same as before.
+// keepChangedAccess calls keepPastAccess if was and is differ.
 func keepChangedAccess(tx *store.Tx, m Meta, was, is iam.PastAccess) {
 	if !slices.Equal(was.Roles, is.Roles) || !slices.Equal(was.Groups, is.Groups) || was.SecondFactor != is.SecondFactor {
 		keepPastAccess(tx, m, was)
 	}
 }
 
-// keepPastAccess remembers what a row said before this log entry, if a review may ask.
+// keepPastAccess saves a row's access data from before this log entry, if a running review may need it.
 func keepPastAccess(tx *store.Tx, m Meta, was iam.PastAccess) {
 	if !tx.Reviewing() {
 		return
@@ -78,8 +78,8 @@ func accessOfClient(c iam.Client) iam.PastAccess {
 	return iam.PastAccess{Kind: iam.PastClient, ID: c.ID, Roles: c.AllowedRoles, Groups: c.AllowedGroups, SecondFactor: c.SecondFactor}
 }
 
-// advanceReviews takes one step, which is all that a small site needs. It must be the last thing that a command does: a state in the
-// middle of one has never been in force.
+// advanceReviews runs one review step, which is enough for a small installation. A command must call it last, because the command's
+// intermediate states are never in effect.
 func advanceReviews(tx *store.Tx, m Meta) {
 	step := reviewStep{tx: tx, m: m, begun: tx.Changed()}
 	for _, review := range tx.Reviews(maxReviewWork) {
@@ -107,7 +107,7 @@ func (s *reviewStep) spent() bool {
 	return s.looked >= maxReviewed || s.tx.Changed()-s.begun >= maxReviewWork
 }
 
-// advance looks at the next sessions of one review, writes what is left of it, and tells whether that is anything.
+// advance checks the next sessions of one review, saves its progress, and reports whether work remains.
 func (s *reviewStep) advance(review iam.Review) (_ iam.Review, more bool) {
 	if review.SignsOutAll {
 		return s.signOutUsers(review), true

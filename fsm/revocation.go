@@ -12,7 +12,7 @@ import (
 // clocks that differ.
 const RevocationLifetime = iam.MaxTokenLifetime + time.Hour
 
-// RevokeToken makes one access token dead (RFC 7009). It is idempotent.
+// RevokeToken revokes one access token (RFC 7009). It is idempotent.
 type RevokeToken struct {
 	Jti  string `cbor:"1,keyasint"`
 	User iam.ID `cbor:"2,keyasint,omitzero"` // whose it was, for the audit log
@@ -47,9 +47,8 @@ func revokeToken(tx *store.Tx, m Meta, jti string) {
 	})
 }
 
-// RevokeIssued makes every token dead that was issued to a user or a client so far, and ends the
-// user's sessions, or those that were opened through the client: these are refused when they are
-// continued. Its value is the number of a user's sessions that it ended.
+// RevokeIssued revokes every token issued so far to a user or a client. It also ends the user's sessions, or those opened through the
+// client, which are refused on their next use. Its value is the number of a user's sessions that it ended.
 type RevokeIssued struct {
 	User   iam.ID `cbor:"1,keyasint"` // or
 	Client string `cbor:"2,keyasint,omitempty"`
@@ -103,8 +102,7 @@ func revokeIssued(tx *store.Tx, m Meta, kind iam.RevocationKind, subject string)
 	tx.PutRevocation(r)
 }
 
-// revokeForGood is for a subject that is gone: a node that has not heard of it yet may still be
-// issuing, with a time after this one.
+// revokeForGood also revokes future tokens of a deleted subject, because a node that has not seen the deletion may still issue them.
 func revokeForGood(tx *store.Tx, m Meta, kind iam.RevocationKind, subject string) {
 	end := m.At.Add(RevocationLifetime)
 	tx.PutRevocation(iam.Revocation{Kind: kind, Subject: subject, Before: end, ExpiresAt: end, Index: m.Index})

@@ -12,14 +12,13 @@ import (
 // scope in it exists; the seeded roles keep their names. Its value is the iam.Role.
 type PutRole struct {
 	Role      iam.Role `cbor:"1,keyasint"`
-	IfVersion uint64   `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64   `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.
 func (*PutRole) Kind() Kind { return kindPutRole }
 
-// Revokes implements Command. A role may lose a scope, which whoever asks what its holders may do must not
-// be told of any more. Tokens show it from the next one on.
+// Revokes implements Command. If the role loses a scope, permission checks must stop reporting it. Only new tokens reflect the change.
 func (*PutRole) Revokes() bool { return true }
 
 func (c *PutRole) needsVersion() uint64 {
@@ -45,7 +44,7 @@ func (c *PutRole) Validate() error {
 	return about("name", iam.CheckRoleName(c.Role.Name))
 }
 
-// about names the field of a request in which something is wrong.
+// about attributes a validation error to the given request field.
 func about(field string, err error) error {
 	var refusal *iam.Error
 	if !errors.As(err, &refusal) || len(refusal.Fields) != 1 {
@@ -90,8 +89,7 @@ func (c *PutRole) apply(tx *store.Tx, m Meta) (any, error) {
 	return r, nil
 }
 
-// keepsAdministration refuses to take from the role admin what only it may hold: afterwards nobody could
-// give it back.
+// keepsAdministration refuses to remove an administrative scope from the admin role, because nobody could grant it again.
 func keepsAdministration(tx *store.Tx, m Meta, old, r iam.Role) error {
 	if old.Name != iam.RoleAdmin {
 		return nil
@@ -104,12 +102,12 @@ func keepsAdministration(tx *store.Tx, m Meta, old, r iam.Role) error {
 	return nil
 }
 
-// administered tells whether the scope is one of Keystone's own administration. The first version forgot one.
+// administered reports whether scope is one of Keystone's administrative scopes. Command version 1 omitted the backup scope.
 func administered(m Meta, scope string) bool {
 	return iam.Administered(scope) && (m.Version >= 2 || scope != iam.ScopeAdminBackup)
 }
 
-// fixed tells whether something besides users leads to the role by its name.
+// fixed reports whether Keystone or its settings refer to the role by name.
 func fixed(tx *store.Tx, role string) bool {
 	s, _ := tx.Settings()
 	return role == iam.RoleAdmin || role == iam.RoleUser || role == iam.RoleService || role == s.DefaultRole
@@ -127,7 +125,7 @@ func checkScopes(tx *store.Tx, scopes []iam.ID) error {
 // DeleteRole removes a role that nobody holds.
 type DeleteRole struct {
 	ID        iam.ID `cbor:"1,keyasint"`
-	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.
@@ -168,7 +166,7 @@ func (c *DeleteRole) apply(tx *store.Tx, m Meta) (any, error) {
 // never changed, for tokens carry it. Its value is the iam.Scope.
 type PutScope struct {
 	Scope     iam.Scope `cbor:"1,keyasint"`
-	IfVersion uint64    `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64    `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.
@@ -230,7 +228,7 @@ func (c *PutScope) apply(tx *store.Tx, m Meta) (any, error) {
 // DeleteScope removes a scope that no role and no client holds.
 type DeleteScope struct {
 	ID        iam.ID `cbor:"1,keyasint"`
-	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.

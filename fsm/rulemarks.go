@@ -177,7 +177,7 @@ func (k *marking) markGroup(id iam.ID) {
 // only while they lack the permission.
 const maxLinkMakers = 300
 
-// markLinkMakers ends the setup links of those among some people and the members of some groups who no longer manage users.
+// markLinkMakers ends the setup links created by any of the given users or group members who can no longer manage users.
 func (k *marking) markLinkMakers(people []iam.User, groups []iam.ID) {
 	for _, group := range groups {
 		for _, id := range k.before.MembersOf(group, iam.ID{}, maxLinkMakers-len(people)) {
@@ -200,8 +200,8 @@ func (k *marking) bothNow() iam.FactorMarks {
 	return iam.FactorMarks{Password: k.m.Index, KnownDevice: k.m.Index}
 }
 
-// markHoldings follows a change of the roles and groups of a user or a group. The holder keeps the marks of those that it loses, and is
-// spared the earlier marks of those that it gets.
+// markHoldings updates the marks of a user or group whose roles or groups have changed. The holder inherits the marks of memberships that
+// it loses. The earlier marks of memberships that it gains do not apply to it.
 func (k *marking) markHoldings(holder iam.ID, was, is []iam.ID) {
 	if slices.Equal(was, is) {
 		return

@@ -5,8 +5,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// PutSAMLKey adds a key that signs SAML messages from a time on, or moves the date of one whose time has not come. Invariant: at most
-// one key waits, and a key that signs stays as it is until the next one takes its place. Its value is the iam.SAMLKey.
+// PutSAMLKey adds a SAML signing key with a start time, or reschedules a pending key. Invariant: at most one key is pending, and the active
+// key stays unchanged until the next one replaces it. Its value is the iam.SAMLKey.
 type PutSAMLKey struct {
 	Key iam.SAMLKey `cbor:"1,keyasint"`
 	// Was is the newest key that the proposer knows; zero: there is none.

@@ -7,8 +7,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// IssueCode makes a code of six digits good that is about to be sent to somebody, and the one before it void. Invariant: no more
-// than iam.MaxTickets are sent to a user in each way within iam.TicketWindow, whichever nodes are asked.
+// IssueCode stores a six-digit code that is about to be sent, and invalidates the previous one. Invariant: across all nodes, a user is sent
+// at most iam.MaxTickets codes per channel within iam.TicketWindow.
 type IssueCode struct {
 	Purpose iam.EmailTokenPurpose `cbor:"1,keyasint"` // iam.EmailCode or iam.SMSCode
 	User    iam.ID                `cbor:"2,keyasint"`
@@ -65,14 +65,14 @@ func codeHolds(tx *store.Tx, m Meta, purpose iam.EmailTokenPurpose, user iam.ID,
 // spendCode makes a code void. The row stays, because it counts the messages.
 func spendCode(tx *store.Tx, purpose iam.EmailTokenPurpose, user iam.ID) {
 	if t, ok := tx.EmailToken(purpose, user); ok {
-		void := sha256.Sum256(t.Digest) // which no code has
+		void := sha256.Sum256(t.Digest) // matches no code
 		t.Digest = void[:]
 		tx.PutEmailToken(t)
 	}
 }
 
-// suspendEmailCodes says whether codes by e-mail count for nothing, of all factors of a user. After a password was reset by e-mail, whoever reads the mailbox
-// would have both factors.
+// suspendEmailCodes suspends or resumes the email factors among factors. Without that, anyone who reads the mailbox would have both factors
+// after a password reset by email.
 func suspendEmailCodes(tx *store.Tx, factors []iam.Factor, suspended bool) {
 	for _, f := range factors {
 		if f.Kind == iam.FactorEmail && f.Suspended != suspended {
@@ -92,8 +92,8 @@ func (c *AddFactor) codeHolds(tx *store.Tx, m Meta, u iam.User) bool {
 	return purpose == 0 || codeHolds(tx, m, purpose, u.ID, to, c.Code)
 }
 
-// spendCode uses the code up. One that came by e-mail has proven the mailbox, so that a later reset does not take the factors of a
-// stranger from it: see proveMailbox.
+// spendCode consumes the code. An emailed code also verifies the address, so that a later reset does not mistake the user's factors for a
+// stranger's and remove them; see proveMailbox.
 func (c *AddFactor) spendCode(tx *store.Tx, u iam.User) {
 	purpose := c.Factor.Kind.SentCode()
 	if purpose == 0 {

@@ -68,8 +68,7 @@ func (c *StartSession) Validate() error {
 	return validateSession(c.Session)
 }
 
-// validateSession refuses a new session that lacks something, or that says itself how its user logged in: that follows from
-// the proofs.
+// validateSession refuses a new session that is incomplete, or that sets AMR or ACR, which are derived from the proofs.
 func validateSession(s iam.Session) error {
 	if s.ID.IsZero() || len(s.Family) != sha256.Size || len(s.Refresh) != sha256.Size || s.TokenID == "" || s.ExpiresAt <= 0 {
 		return iam.Errorf(iam.InternalError, "A session needs an id, a token id, the hashes of its refresh token and token family, and an expiry time.")
@@ -112,8 +111,8 @@ func (c *StartSession) apply(tx *store.Tx, m Meta) (any, error) {
 	return openSession(tx, m, s), nil
 }
 
-// openSession writes a new session of a user, for which another one makes room where there are too many: the oldest that
-// was opened in a browser, which can open another without asking the person, or else the oldest.
+// openSession stores a new session. At MaxSessions, it evicts the oldest session that a browser can reopen without prompting the user, or
+// the oldest of all if there is none.
 func openSession(tx *store.Tx, m Meta, s iam.Session) iam.Session {
 	if tx.HasSessions(s.UserID, MaxSessions) { // else there is no need to read them
 		renewable := func(s iam.Session) bool { return !s.Browser.IsZero() && !s.Offline }
@@ -132,10 +131,9 @@ func badGrant() *iam.Error {
 	return iam.Errorf(iam.InvalidGrant, "The credentials are not valid.")
 }
 
-// RotateSession exchanges a refresh token for the next one. Invariant: each token is good once. The
-// token that was just replaced gets the same answer again, for its owner may not have received it, see
-// iam.RefreshGrace; any older token of the chain was stolen, or its successor was, and ends the
-// session (RFC 9700 §4.14.2). Whoever needs a second factor by now has to log in with it. Its value is a Rotation.
+// RotateSession exchanges a refresh token for the next one. Invariant: each token works once. The token that was just replaced gets the
+// same response again, because its owner may not have received it; see iam.RefreshGrace. An older token means that it or its successor was
+// stolen, and ends the session (RFC 9700 §4.14.2). A user who now needs a second factor must log in with it. Its value is a Rotation.
 type RotateSession struct {
 	ID        iam.ID   `cbor:"1,keyasint"`
 	Family    []byte   `cbor:"2,keyasint"`           // digest of the chain's shared part, as presented
@@ -146,25 +144,24 @@ type RotateSession struct {
 	ClientID  string   `cbor:"7,keyasint,omitempty"` // the client that presents it, "" when none was named
 	ExpiresAt iam.Time `cbor:"8,keyasint"`
 	Narrowed  []string `cbor:"9,keyasint,omitempty"`
-	// Arrived says that the answer with the token which replaced the presented one has reached somebody: its access token
-	// was seen.
+	// Arrived means that the earlier response to the presented token was delivered, because its access token has been seen.
 	Arrived bool `cbor:"10,keyasint,omitempty"`
 }
 
-// Rotation is what RotateSession comes to.
+// Rotation is the result of RotateSession.
 type Rotation struct {
 	Session  iam.Session `cbor:"1,keyasint"` // as it is now; open its Replay with the token presented
 	Replayed bool        `cbor:"2,keyasint"` // the answer that was given before
 	Killed   bool        `cbor:"3,keyasint"` // an old token was presented: the session is gone
-	// ReissuedAt is when the access token of an answer that is given again has to begin, since the one of before may have
-	// expired. 0: as before.
+	// ReissuedAt is the new issue time for the access token of a repeated response, because the original may have expired. 0 keeps the original
+	// time.
 	ReissuedAt iam.Time `cbor:"4,keyasint,omitempty"`
 }
 
 // Kind implements Command.
 func (*RotateSession) Kind() Kind { return kindRotateSession }
 
-// Revokes implements Command. Of a rotation only its outcome says whether it took the session away.
+// Revokes implements Command. Only the outcome shows whether a rotation ended the session.
 func (*RotateSession) Revokes() bool { return false }
 
 func (c *RotateSession) needsVersion() uint64 { return withField(c.Arrived, 2) }
@@ -237,8 +234,8 @@ func (c *RotateSession) rotate(tx *store.Tx, m Meta, s iam.Session) Rotation {
 	s.TokenID, s.Narrowed = c.TokenID, c.Narrowed
 	countToken(tx, m, &s, s.LastActivity)
 	s.RotatedAt, s.LastActivity = m.At, m.At
-	// Access tokens end with their session at the latest. Were a shorter lifetime, set meanwhile, to
-	// remove the row sooner, nothing would be left by which those of before could be taken back.
+	// Access tokens never outlive their session. If the session lifetime was shortened meanwhile, the row must still stay until earlier tokens
+	// expire, or they could not be revoked.
 	s.ExpiresAt = max(c.ExpiresAt, min(s.ExpiresAt, m.At.Add(iam.MaxTokenLifetime)))
 	s.Rotations++
 	tx.PutSession(s)
@@ -254,14 +251,12 @@ func badRefresh() *iam.Error {
 	return iam.Errorf(iam.InvalidGrant, "The refresh token is not valid.")
 }
 
-// EndSessions logs a user out: of one session, or of all when Session is zero. It is idempotent, and
-// a session that does not fit what else is said of it is passed over without a word. Its value is the
-// number of sessions that it ended.
+// EndSessions logs a user out of one session, or of all if Session is zero. It is idempotent, and silently skips a session that does not
+// match User, Family or Client. Its value is the number of sessions that it ended.
 type EndSessions struct {
-	User    iam.ID `cbor:"1,keyasint"` // whose; zero for whoever holds the one session
+	User    iam.ID `cbor:"1,keyasint"` // zero matches any owner of Session
 	Session iam.ID `cbor:"2,keyasint"`
-	// Jti is the access token with which the request came, which dies with the session even where
-	// the session itself is unknown, as of the old system's tokens.
+	// Jti identifies the request's access token. It is revoked even if its session is unknown, as with legacy tokens.
 	Jti string `cbor:"3,keyasint,omitempty"`
 	// Family proves possession of one of the session's refresh tokens, for a caller who presents
 	// one: the session's id alone is no secret.
@@ -323,8 +318,8 @@ func (c *EndSessions) means(s iam.Session) bool {
 		(c.Family == nil || equal(c.Family, s.Family))
 }
 
-// endSessionsOf ends every session of a user, and those of another system that are not yet one of ours. It
-// returns the number of our own. No device is known after that, and no API key, mailed link or code opens the account.
+// endSessionsOf ends all of a user's sessions, including legacy sessions that were not redeemed yet, and returns the number of Keystone
+// sessions. It also invalidates the user's known devices, API keys, and mailed links and codes.
 func endSessionsOf(tx *store.Tx, m Meta, user iam.ID) int {
 	endCredentials(tx, m, user, access.SignedOut)
 	forgetDevices(tx, user)
@@ -349,8 +344,7 @@ func endSessionsOf(tx *store.Tx, m Meta, user iam.ID) int {
 	return len(open)
 }
 
-// endLater ends sessions of a user at once, and leaves their rows to be removed later. It costs the same for however many
-// there are.
+// endLater revokes a user's sessions at once, and leaves their rows to a later sweep. Its cost does not depend on their number.
 func endLater(tx *store.Tx, m Meta, kind iam.RevocationKind, user iam.ID) {
 	tx.PutRevocation(iam.Revocation{
 		Kind: kind, Subject: user.String(), Before: m.At, ExpiresAt: m.At.Add(RevocationLifetime), Index: m.Index,
@@ -358,13 +352,13 @@ func endLater(tx *store.Tx, m Meta, kind iam.RevocationKind, user iam.ID) {
 	tx.BeginSweep(0)
 }
 
-// endSession ends a session and has its client told, if it wants to be.
+// endSession ends a session, and notifies its client if the client wants logout notices.
 func endSession(tx *store.Tx, m Meta, s iam.Session) {
 	notify(tx, m, s)
 	removeSession(tx, m, s)
 }
 
-// removeSession removes the session and leaves behind that its tokens are dead.
+// removeSession deletes the session and revokes its tokens.
 func removeSession(tx *store.Tx, m Meta, s iam.Session) {
 	notifyIfKept(tx, m, s)
 	tx.DeleteSession(s.ID)

@@ -11,7 +11,7 @@ import (
 // overwrites a change that they have not seen, those who register get a role that exists, and passkeys keep their domain.
 type ChangeSettings struct {
 	Settings iam.Settings `cbor:"1,keyasint"`
-	Was      uint64       `cbor:"2,keyasint,omitempty"` // iam.Settings.Changed of the row that the writer has seen
+	Was      uint64       `cbor:"2,keyasint,omitempty"` // the iam.Settings.Version that the caller read
 	Names    string       `cbor:"3,keyasint,omitempty"` // of the settings that are different now, for the audit log
 }
 

@@ -9,11 +9,11 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// IssueSetupLink makes an invitation or a reset link good, and the one before it void. Invariant: nothing else about the account
-// changes until the link is used. Its value is the iam.Time at which the link expires.
+// IssueSetupLink stores an invitation or reset link, and invalidates the previous one. Invariant: nothing else about the account changes
+// until the link is used. Its value is the iam.Time at which the link expires.
 type IssueSetupLink struct {
 	User      iam.ID `cbor:"1,keyasint"`
-	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as of UpdateUser: the maker's rights were checked against this row
+	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser: the maker's rights were checked against this row
 	Digest    []byte `cbor:"3,keyasint"`
 	Seconds   int64  `cbor:"4,keyasint"`
 	Mailed    bool   `cbor:"5,keyasint,omitempty"` // it goes to the user's address, and to nobody else
@@ -86,7 +86,7 @@ type RevokeSetupLink struct {
 // Kind implements Command.
 func (*RevokeSetupLink) Kind() Kind { return kindRevokeSetupLink }
 
-// Revokes implements Command. A link is used through the log, so no node can take it afterwards.
+// Revokes implements Command. Redeeming a link goes through the log, so no node can accept it afterwards.
 func (*RevokeSetupLink) Revokes() bool { return false }
 
 func (c *RevokeSetupLink) event() Event { return Event{"setup_link.revoked", c.User.String()} }
@@ -103,7 +103,7 @@ func (c *RevokeSetupLink) apply(tx *store.Tx, _ Meta) (any, error) {
 // password and all sessions end; every second factor stays and is still asked for.
 type RedeemSetupLink struct {
 	Digest   []byte       `cbor:"1,keyasint"`
-	User     iam.ID       `cbor:"2,keyasint"`           // as of ResetPassword
+	User     iam.ID       `cbor:"2,keyasint"`           // as in ResetPassword
 	Password *NewPassword `cbor:"3,keyasint,omitempty"` // or
 	Passkey  *iam.Factor  `cbor:"4,keyasint,omitempty"`
 }
@@ -158,7 +158,7 @@ func (c *RedeemSetupLink) apply(tx *store.Tx, m Meta) (any, error) {
 		f.CreatedAt, f.LastUsed, f.Index = m.At, 0, m.Index
 		tx.PutFactor(f)
 	}
-	password.afresh(tx, m, u) // the link goes with the sessions
+	password.afresh(tx, m, u) // ending the sessions also deletes the link
 	granted(tx, m, "setup_link.used", u.ID.String(), []string{"link"})
 	return nil, nil
 }

@@ -37,7 +37,7 @@ type FinishSignInStep struct {
 	User     iam.ID       `cbor:"1,keyasint"`
 	Browser  iam.ID       `cbor:"2,keyasint"`
 	Password *NewPassword `cbor:"3,keyasint,omitempty"`
-	Client   string       `cbor:"4,keyasint,omitempty"` // as of StartBrowser
+	Client   string       `cbor:"4,keyasint,omitempty"` // as in StartBrowser
 }
 
 // Kind implements Command.

@@ -13,7 +13,7 @@ import (
 // change; a retired site stays so; a site has no sites. Its value is the iam.Site.
 type PutSite struct {
 	Site      iam.Site `cbor:"1,keyasint"`
-	IfVersion uint64   `cbor:"2,keyasint,omitempty"` // as of UpdateUser; 0 for a new one
+	IfVersion uint64   `cbor:"2,keyasint,omitempty"` // as in UpdateUser; 0 for a new one
 	Resume    bool     `cbor:"3,keyasint,omitempty"` // its feeds go on after a restore
 }
 
@@ -61,7 +61,7 @@ func (c *PutSite) apply(tx *store.Tx, m Meta) (any, error) {
 	return s, nil
 }
 
-// CheckSitePlace says why a site cannot be added, or changed. A preview asks too.
+// CheckSitePlace returns an error if the site cannot be added or changed. Previews call it too.
 func CheckSitePlace(r *store.Reader, s iam.Site, isNew bool) error {
 	old, exists := r.Site(s.ID)
 	_, isSite := r.FeedTerm()
@@ -174,7 +174,7 @@ func coverLostFeeds(tx *store.Tx, m Meta) {
 	}
 }
 
-// noteRestore pauses the feeds of a center that was restored, and has a site remember that it may have known more.
+// noteRestore records a restore from a backup. A center pauses its feeds, and a site notes that it may have lost newer data.
 func noteRestore(tx *store.Tx, m Meta, e iam.Epoch) {
 	lostFrom, keptAudit := e.Index, tx.Meta.AuditSequence
 	if jump, ok := tx.Meta.LastJump(); ok { // both numbers have just jumped over the lost history

@@ -8,8 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// DisableSiteAccount has a site's feeds disable one of its local accounts, or stop doing so. Invariant: the account is one that the
-// site has reported, and by that report not its last local administrator. It is idempotent.
+// DisableSiteAccount tells a site, through its feeds, to disable a local account, or lifts that order. Invariant: the site has reported the
+// account, and according to that report it is not the last local administrator. It is idempotent.
 type DisableSiteAccount struct {
 	Site    iam.ID `cbor:"1,keyasint"`
 	Account iam.ID `cbor:"2,keyasint"`
@@ -144,7 +144,7 @@ func (f feeding) withSiteMemberships(u, old iam.User, row iam.FedUser) iam.User 
 	return u
 }
 
-// checkFedUser refuses every change of a fed person but those of the local part and of local additions.
+// checkFedUser refuses changes to a user from the feed, except to the site's own fields and locally added memberships.
 func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 	if m.Version < access.MembershipTermsSince {
 		if !sameRow(old, u.WithLocalPart(old)) {

@@ -7,7 +7,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// followSiteReport takes from a report what the center keeps beyond the report itself. previous is the site's report before.
+// followSiteReport stores the blocks, protections and activity that a site reports. previous is the site's previous report.
 func followSiteReport(tx *store.Tx, m Meta, c *RecordSiteReport, previous iam.SiteReport) {
 	if m.Version < iam.SiteCredentialsSince {
 		return
@@ -21,8 +21,8 @@ func followSiteReport(tx *store.Tx, m Meta, c *RecordSiteReport, previous iam.Si
 	}
 }
 
-// noteUseAtSite counts a sign-in at a site as activity, and remembers a second factor that was set up there. A site speaks only for
-// people whom it was sent, and never for the future.
+// noteUseAtSite counts a sign-in at a site as activity, and records a second factor that was set up there. It ignores users who were never
+// sent to the site, and caps timestamps at the current time.
 func noteUseAtSite(tx *store.Tx, m Meta, site iam.ID, e iam.AuditEntry) {
 	signIn := slices.Contains([]string{"session.started", "browser.started", "session.refreshed", SignedInWithoutSession}, e.Type)
 	if e.Result != iam.AuditSuccess || (!signIn && e.Type != "factor.added") {

@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// grantedToSite records how what travels to a site has changed.
+// grantedToSite writes an audit entry for changes to the data that a site receives.
 func grantedToSite(tx *store.Tx, m Meta, was, is iam.Site) {
 	profileName := func(id iam.ID) string { p, _ := tx.SiteProfile(id); return "profile/" + p.Name }
 	profileOf := func(s iam.Site) []iam.ID { return iam.Without([]iam.ID{s.Profile}, []iam.ID{{}}) }

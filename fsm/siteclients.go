@@ -17,7 +17,7 @@ const MaxSentKeys = 500
 type NoteSentKeys struct {
 	Client  iam.ID   `cbor:"1,keyasint"`
 	Digests [][]byte `cbor:"2,keyasint"` // see token.CredentialDigests
-	// AtSite are digests of the same together with the site, by which retiring it knows which keys it holds.
+	// AtSite are digests of the same keys combined with the site. They show which keys a site holds when it is retired.
 	AtSite [][]byte `cbor:"3,keyasint,omitempty"`
 }
 
@@ -85,7 +85,7 @@ func (c *TakeClientFromSite) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, noClient()
 	}
 	n := c.withoutAddresses(old)
-	if n.Check() != nil { // it cannot do without them, such as a SAML application
+	if n.Check() != nil { // the client needs these addresses, as a SAML application does
 		n = old
 		n.Active, n.Hold = false, nextHold(m, old.Hold, iam.HoldLockedDown, false)
 	}

@@ -8,13 +8,13 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Two rules hold for every command, whichever entrance it came by: at a site it changes nothing that the feed has brought, and at a
-// center what it takes away is noted for the sites. Both look at the rows that it wrote, so a new command cannot forget them.
+// Two rules apply to every command, whatever its origin. At a site, it must not change data from the feed. At a center, any access that it
+// removes is recorded for the sites. Both rules inspect the written rows, so a new command cannot forget them.
 
 // applyWithSites applies a command under these rules. A cluster that is neither site nor center pays nothing for them.
 func applyWithSites(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 	isSite := tx.IsSite()
-	_, carriesOutEnds := cmd.(*SignOutExpired) // which the center has set, also for the memberships of its people
+	_, carriesOutEnds := cmd.(*SignOutExpired) // enforces end times set by the center, including those of memberships
 	if (!isSite && tx.SiteCount() == 0) || skipsSiteRules(cmd) || (isSite && carriesOutEnds) {
 		return applyAndFollow(tx, m, cmd)
 	}
@@ -130,7 +130,7 @@ func noteWithdrawal(tx *store.Tx, m Meta, before *store.Reader, c store.Change) 
 	})
 }
 
-// takenBy returns the subject of a change, and whether that has lost something by it.
+// takenBy returns the subject of a change, and whether the change takes anything away from it.
 func takenBy(before *store.Reader, c store.Change) (subject iam.ID, taken bool) {
 	switch row := c.Row.(type) {
 	case iam.User:

@@ -59,7 +59,7 @@ func narrowedBy(before, after *store.Reader, written any) (subject iam.ID, narro
 	return iam.ID{}, false
 }
 
-// siteLimits are what roles and groups take from their holder at sites.
+// siteLimits are the restrictions that roles and groups put on their holder at sites.
 type siteLimits struct{ staysAtCenter, needsFactor bool }
 
 func (l siteLimits) exceeds(old siteLimits) bool {

@@ -11,7 +11,7 @@ import (
 // profile; the roles and groups by which it selects exist. Its value is the iam.SiteProfile.
 type PutSiteProfile struct {
 	Profile   iam.SiteProfile `cbor:"1,keyasint"`
-	IfVersion uint64          `cbor:"2,keyasint,omitempty"` // as of UpdateUser; 0 for a new one
+	IfVersion uint64          `cbor:"2,keyasint,omitempty"` // as in UpdateUser; 0 for a new one
 }
 
 // Kind implements Command.

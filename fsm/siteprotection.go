@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// keepSiteProtection stores whom a site protects. A site speaks only for the users and groups that it was sent.
+// keepSiteProtection stores the users and groups that a site protects. It ignores those that were never sent to the site.
 func keepSiteProtection(tx *store.Tx, m Meta, site iam.ID, reported []iam.ID) {
 	subjects := iam.SortedIDs(slices.DeleteFunc(slices.Clone(reported), func(id iam.ID) bool {
 		return !tx.SentRows(site, id.Ending()).Rows.Has(id)
@@ -69,8 +69,8 @@ func isUnvettedManager(before *store.Reader, maker credentialMaker) bool {
 	return access.NewProtection(before).OfUser(manager) == ""
 }
 
-// signInChangedBy returns the user to whose account a change could admit somebody else. A reset link counts when it is used. API
-// keys and device passwords work neither at sites nor on the account page.
+// signInChangedBy returns the user whose account a change could open to somebody else. A reset link counts only once it is used. API keys
+// and device passwords do not count, because they work neither at sites nor on the account page.
 func signInChangedBy(before *store.Reader, m Meta, c store.Change) (user iam.ID, changed bool) {
 	switch row := c.Row.(type) {
 	case iam.MadeCredential:

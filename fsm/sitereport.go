@@ -15,7 +15,7 @@ const MaxSentIDs = 10_000
 // whose hashes each site may have, and when its last feed expires; a site that is retired or paused gets nothing more.
 type RecordFeed struct {
 	Site      iam.ID        `cbor:"1,keyasint"`
-	IfVersion uint64        `cbor:"2,keyasint"` // of the site, by whose selection the feed was made
+	IfVersion uint64        `cbor:"2,keyasint"` // the version of the site that the feed was built for
 	Rows      iam.PackedIDs `cbor:"3,keyasint,omitempty"`
 	Hashes    iam.PackedIDs `cbor:"4,keyasint,omitempty"`
 
@@ -23,7 +23,7 @@ type RecordFeed struct {
 	Mark       iam.FeedMark `cbor:"5,keyasint,omitzero"`
 	ValidUntil iam.Time     `cbor:"6,keyasint,omitempty"`
 	People     int          `cbor:"7,keyasint,omitempty"`
-	File       bool         `cbor:"8,keyasint,omitempty"` // somebody takes it away, which goes into the audit log
+	File       bool         `cbor:"8,keyasint,omitempty"` // the feed is exported as a file, which is audited
 }
 
 // Kind implements Command.
@@ -110,7 +110,7 @@ type RecordSiteReport struct {
 	Site    iam.ID           `cbor:"1,keyasint"`
 	Report  *iam.SiteReport  `cbor:"2,keyasint,omitempty"`
 	Entries []iam.AuditEntry `cbor:"3,keyasint,omitempty"`
-	File    bool             `cbor:"4,keyasint,omitempty"` // somebody has brought it, which goes into the audit log
+	File    bool             `cbor:"4,keyasint,omitempty"` // the report is imported from a file, which is audited
 	// Protected comes with a Report, and replaces the site's iam.SiteProtection.
 	Protected []iam.ID `cbor:"760,keyasint,omitempty"`
 }
@@ -195,7 +195,7 @@ func (c *RecordSiteReport) apply(tx *store.Tx, m Meta) (any, error) {
 	return status.Log, nil
 }
 
-// rewindSiteLog goes back to where a site's history parts from what it has reported, because it was restored or its log is shorter.
+// rewindSiteLog moves back to the point where a site's audit log diverges from its earlier reports, after a restore or truncation.
 func rewindSiteLog(log *iam.SiteLog, was, is iam.SiteReport) {
 	kept := is.AuditHead
 	if is.RestoredEpoch > was.RestoredEpoch {
@@ -206,7 +206,7 @@ func rewindSiteLog(log *iam.SiteLog, was, is iam.SiteReport) {
 	}
 }
 
-// followSiteLog takes the next entry unless it came before, and tells how it breaks the chain.
+// followSiteLog advances the log to e, unless e was already seen. It returns the kind of break in the hash chain, if any.
 func followSiteLog(log *iam.SiteLog, e iam.AuditEntry, commands uint64) (broken string, isNew bool) {
 	last := log.Last
 	switch {

@@ -16,16 +16,14 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// The state file is its own snapshot: it is on disk, synced, and says in itself which log index it
-// stands for. So taking a snapshot brings it up to date and writes nothing else, and only sending one to a node that fell far
-// behind makes a copy. A received copy is proven whole and stamped with its place in the log before
-// it takes the state's place in one rename.
+// The state file is its own snapshot: it is synced to disk and records its log index. Taking a snapshot therefore only flushes it. A copy
+// is made only for a node that has fallen far behind. The receiver verifies the copy's checksum, stamps it with its log position, and
+// replaces its state file in one rename.
 
 // liveSnapshot is the name under which raft knows the state file.
 const liveSnapshot = "state"
 
-// Snapshot implements raft.FSM. There is nothing to write but what is not in the file yet: raft may remove the
-// log up to here when it has returned.
+// Snapshot implements raft.FSM. It only flushes buffered changes, because raft may truncate the log once it returns.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.Store.Flush(); err != nil {
 		return nil, err
@@ -74,8 +72,7 @@ func ClearSnapshots(dir string) error {
 	return nil
 }
 
-// List implements raft.SnapshotStore. It is about what is in the file for good, for raft relies on it after a
-// crash too.
+// List implements raft.SnapshotStore. It reports only flushed state, because raft relies on it after a crash too.
 func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 	meta, err := s.store.Flushed()
 	if err != nil || meta.Index == 0 {
@@ -129,8 +126,8 @@ func (s *Snapshots) OpenLive() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return snapshotMeta(meta, size), file, nil
 }
 
-// Create implements raft.SnapshotStore. Nothing is on disk before the first byte arrives: raft
-// calls it for its own snapshots too, which have none.
+// Create implements raft.SnapshotStore. The file is created on the first write, because raft also calls Create for local snapshots, which
+// are empty.
 func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
 	return &sink{
 		id: iam.NewID().String(), dir: s.dir, index: index, term: term,
@@ -164,7 +161,7 @@ func (k *sink) Write(p []byte) (int, error) {
 	return k.file.Write(p)
 }
 
-// Close implements raft.SnapshotSink: it proves that what arrived is what was sent.
+// Close implements raft.SnapshotSink. It verifies the checksum of the received snapshot.
 func (k *sink) Close() error {
 	if k.file == nil {
 		return nil

@@ -72,7 +72,7 @@ func loginOfCaller(tx *store.Tx, caller iam.ID) access.Login {
 	return access.LoginOfBrowser(b)
 }
 
-// noteSSHKeyChange writes the audit entry, and dates the user's row because LDAP and exports have the keys as a part of it.
+// noteSSHKeyChange writes the audit entry, and marks the user as updated, because LDAP and exports treat the keys as part of the user.
 func noteSSHKeyChange(tx *store.Tx, m Meta, event string, user iam.ID, fingerprints ...string) {
 	if len(fingerprints) == 0 {
 		return

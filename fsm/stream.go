@@ -9,7 +9,7 @@ import (
 // the cursor of an old one stays, unless the command says otherwise. Its value is the iam.Stream.
 type PutStream struct {
 	Stream    iam.Stream `cbor:"1,keyasint"`
-	IfVersion uint64     `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64     `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 	// Replay sets the cursor to that of Stream, so that the entries after it are sent, or sent again.
 	Replay bool `cbor:"3,keyasint,omitempty"`
 }
@@ -87,7 +87,8 @@ func StreamOf(r *store.Reader, client string) (iam.Stream, bool) {
 	return iam.Stream{}, false
 }
 
-// MoveStream records how far a stream has come, and whether its receiver answers. Invariant: it never undoes a replay. It is in no audit entry, or each delivery would have to be delivered.
+// MoveStream records a stream's progress, and whether its receiver responds. Invariant: it never undoes a replay. It writes no audit entry,
+// because each delivery would then cause another.
 type MoveStream struct {
 	ID       iam.ID   `cbor:"1,keyasint"`
 	Replayed uint64   `cbor:"2,keyasint,omitempty"` // as the leader knows it
@@ -95,8 +96,8 @@ type MoveStream struct {
 	Failing  iam.Time `cbor:"4,keyasint,omitempty"`
 	Status   int      `cbor:"5,keyasint,omitempty"`
 
-	Verify   *iam.Verification `cbor:"6,keyasint,omitempty"` // that the receiver asks for; the latest one counts
-	Verified iam.ID            `cbor:"7,keyasint,omitzero"`  // that it has got
+	Verify   *iam.Verification `cbor:"6,keyasint,omitempty"` // requested by the receiver; the latest one counts
+	Verified iam.ID            `cbor:"7,keyasint,omitzero"`  // the verification that was delivered
 
 	Pending uint64 `cbor:"170,keyasint,omitempty"` // see iam.Stream
 

@@ -10,8 +10,8 @@ import (
 // MaxSiteCursors bounds the sites of one MoveStream.
 const MaxSiteCursors = 100
 
-// siteCursors returns how far a stream has come in the audit logs of sites after a PutStream. One that begins to send to a syslog server
-// leaves out what sites reported before. A replay of the whole log includes all that they reported.
+// siteCursors returns a stream's positions in the sites' audit logs after a PutStream. A new syslog stream skips the entries that sites
+// have already reported. A replay of the whole log includes them.
 func (c *PutStream) siteCursors(tx *store.Tx, old iam.Stream) (cursors []iam.SiteCursor) {
 	switch {
 	case !c.Stream.IsSyslog(), c.Replay && c.Stream.Cursor == 0:

@@ -18,7 +18,8 @@ var factorNames = map[iam.FactorKind]string{
 	iam.FactorTOTP: "totp", iam.FactorPasskey: "passkey", iam.FactorRecovery: "recovery_codes", iam.FactorEmail: "email", iam.FactorSMS: "sms",
 }
 
-// subjectOf completes the event of a command with what only the state knows, which is whose session or browser it names. It must be called before the command is applied, which may remove the session.
+// subjectOf completes a command's event with details from the state, such as the owner of a session or browser. Call it before applying the
+// command, which may remove the session.
 func subjectOf(tx *store.Tx, m Meta, cmd Command) subject {
 	s := subject{Event: cmd.event()}
 	if m.Version < 3 {

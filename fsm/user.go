@@ -12,7 +12,7 @@ import (
 // regard to letter case; every role exists. Its value is the iam.User.
 type CreateUser struct {
 	User iam.User `cbor:"1,keyasint"`
-	// Link is the identity by which somebody has signed up who has no password. Its User is that of the command.
+	// Link is the provider identity of a user who signed up without a password. Link.User is the new user's id.
 	Link   *iam.Link            `cbor:"2,keyasint,omitempty"`
 	Source iam.MembershipSource `cbor:"360,keyasint,omitempty"` // of the roles and groups; 0: an administrator
 }
@@ -43,12 +43,12 @@ func (c *CreateUser) Validate() error {
 	return checkUser(c.User)
 }
 
-// provisioned is the version that a node needs for what a directory says of a user.
+// provisioned returns the command version required by the user fields that a directory sets.
 func provisioned(u iam.User) uint64 {
 	return max(withField(u.ExternalID != "", 2), withField(u.DirectoryName != "", 3), withField(u.OwningDirectory != "" || u.Hold != "" || len(u.Groups) > 0, 4))
 }
 
-// accountFields is the version that a node needs for a user without an address, with a temporary password, with an end or in a load test.
+// accountFields returns the command version required by, for example, a missing email, a temporary password, an expiry or a load test.
 func accountFields(u iam.User) uint64 {
 	if u.LoadTest {
 		return 6
@@ -59,7 +59,7 @@ func accountFields(u iam.User) uint64 {
 	return withField(u.Email == "" || u.MustChangePassword || u.ExpiresAt != 0 || u.EnabledAt != 0 || !u.NamesMark.IsZero(), 4)
 }
 
-// settleUser sets what follows from a change of a user, whoever makes it. old is zero for a new one.
+// settleUser sets the derived fields of a changed user, whoever makes the change. old is zero for a new user.
 func settleUser(tx *store.Tx, m Meta, old iam.User, u *iam.User) {
 	if u.Email == "" {
 		u.Verified, u.MustConfirm = false, false
@@ -163,13 +163,13 @@ func distinct(all []iam.ID) []iam.ID {
 	return slices.Compact(out)
 }
 
-// UpdateUser replaces a user's row except for its password, its lock and its times. Invariant: as of
-// CreateUser; one admin who can log in remains; whoever is disabled has no session and no token afterwards. Its value is the iam.User.
+// UpdateUser replaces a user's row, except for the password, lock and timestamps. Invariant: as in CreateUser; one administrator who can
+// log in remains; a disabled user has no session or token afterwards. Its value is the iam.User.
 type UpdateUser struct {
 	User      iam.User             `cbor:"1,keyasint"`
-	IfVersion uint64               `cbor:"2,keyasint,omitempty"`   // the Changed of the row that it was made from; 0 = whatever it is
-	Owner     *NewOwner            `cbor:"60,keyasint,omitempty"`  // nil: it stays
-	Source    iam.MembershipSource `cbor:"360,keyasint,omitempty"` // as of CreateUser
+	IfVersion uint64               `cbor:"2,keyasint,omitempty"`   // the row's expected Version; 0 skips the check
+	Owner     *NewOwner            `cbor:"60,keyasint,omitempty"`  // nil keeps the current owner
+	Source    iam.MembershipSource `cbor:"360,keyasint,omitempty"` // as in CreateUser
 }
 
 // Kind implements Command.
@@ -178,7 +178,7 @@ func (*UpdateUser) Kind() Kind { return kindUpdateUser }
 // Revokes implements Command. Whether something is taken away is known only where it is applied.
 func (*UpdateUser) Revokes() bool { return true }
 
-// needsVersion is as of CreateUser.
+// needsVersion has the same purpose as CreateUser.needsVersion.
 func (c *UpdateUser) needsVersion() uint64 {
 	return max(withField(c.User.Extended(), 2), withField(c.Owner != nil, 4), provisioned(c.User), accountFields(c.User), membershipFields(c.User, c.Source))
 }
@@ -245,15 +245,15 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	return u, nil
 }
 
-// dropTickets makes void what was sent to a mailbox that is no longer the user's.
+// dropTickets invalidates the links sent to a mailbox that is no longer the user's.
 func dropTickets(tx *store.Tx, user iam.ID) {
 	tx.DeleteTicket(iam.ResetPassword, user)
 	tx.DeleteTicket(iam.VerifyEmail, user)
 	tx.DeleteTicket(iam.ChangeEmail, user)
 }
 
-// demoted tells whether the user is shut out. Of one who only holds less, every node refuses what was taken away,
-// whatever tokens say; before that was so, the tokens had to go.
+// demoted reports whether a change must end the user's sessions and tokens. Since command version 2, losing a permission is not enough,
+// because every node refuses a removed permission whatever the token says.
 func demoted(m Meta, old, u iam.User) bool {
 	if m.Version >= 2 {
 		return old.Active && !u.Active || crossesExpiry(m, old, u)
@@ -264,7 +264,7 @@ func demoted(m Meta, old, u iam.User) bool {
 // crossesExpiry tells whether a change makes an account expire or extends an expired one, which must not revive its sessions.
 func crossesExpiry(m Meta, old, u iam.User) bool { return old.ExpiredAt(m.At) != u.ExpiredAt(m.At) }
 
-// holdsLess tells whether something was taken from the user, so that the other nodes must know before that is told.
+// holdsLess reports whether the user has lost access. The other nodes must learn of such a change before it is confirmed.
 func holdsLess(old, u iam.User) bool {
 	lost := slices.ContainsFunc(old.Roles, func(role iam.ID) bool { return !u.Has(role) })
 	endsSooner := u.ExpiresAt != 0 && (old.ExpiresAt == 0 || u.ExpiresAt < old.ExpiresAt)
@@ -295,7 +295,7 @@ func administersForGood(tx *store.Tx, u iam.User) bool {
 // outlives its user; one admin remains.
 type DeleteUser struct {
 	ID        iam.ID `cbor:"1,keyasint"`
-	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.

@@ -8,14 +8,13 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// version is that of the commands of this source. It is raised once a release in which a command, a field of one, or a rule
-// of apply is new.
+// version is this build's command version. Raise it once per release that adds a command, a command field or a rule of apply.
 const version = 7
 
-// newer is a command of which only some values need a later version than its kind does, such as those that use a new field.
+// newer is a command that may need a later version than its kind does, for example when it uses a new field.
 type newer interface{ needsVersion() uint64 }
 
-// withField is the version of a command that has a field which came with a version, or that has not.
+// withField returns the version that an optional field requires: since if it is set, and 1 otherwise.
 func withField(set bool, since uint64) uint64 {
 	if set {
 		return since
@@ -23,8 +22,8 @@ func withField(set bool, since uint64) uint64 {
 	return 1
 }
 
-// Version is the highest command version that this build can apply. A log entry that asks for more
-// stops the node: skipping it would make this node's state another one than its neighbours'.
+// Version is the highest command version that this build can apply. A log entry that needs a higher one stops the node, because skipping it
+// would make this node's state diverge.
 func Version() uint64 { return version }
 
 // Needs is the version that a node must have to apply the command.
@@ -36,8 +35,8 @@ func Needs(cmd Command) uint64 {
 	return least
 }
 
-// Activate lets the rules of a version begin: from its entry on Meta.Version is at least that. The leader proposes it as
-// soon as all members know the version, so that old and new nodes never apply one entry by different rules.
+// Activate enables the rules of a command version: from this entry on, Meta.Version is at least Version. The leader proposes it once all
+// members support the version, so that old and new nodes never apply an entry by different rules.
 type Activate struct {
 	Version uint64 `cbor:"1,keyasint"`
 }
@@ -63,18 +62,16 @@ func (c *Activate) Validate() error {
 	return nil
 }
 
-// apply looks for what older versions have left behind. The state takes the version of each entry by itself.
+// apply starts a sweep for rows left by older versions. It need not store the version, which is recorded for every entry.
 func (*Activate) apply(tx *store.Tx, _ Meta) (any, error) {
 	tx.BeginSweep(0)
 	return nil, nil
 }
 
-// Needs is the highest version that an entry needed which this state has applied. No program of an earlier one may
-// go on with it.
+// Needs returns the highest command version required by any applied entry. A build with a lower version must not use this state.
 func (f *FSM) Needs() uint64 { return max(1, f.needs.Load()) }
 
-// understands refuses a state that was made by commands which this node does not know: it would go on by rules that
-// are no longer those of its cluster.
+// understands refuses a state written with a newer command version, because this node would apply outdated rules to it.
 func (f *FSM) understands(meta store.Meta) error {
 	if meta.Needs <= f.Version {
 		return nil

@@ -7,9 +7,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// WithdrawKey forgets one signing key at once, whatever it signed. Invariant: there is a key that signs afterwards. If the key
-// signs now, the one that is published to follow it begins at once, or else Next does. If it only waits to sign, the one before
-// it goes on.
+// WithdrawKey deletes a signing key at once, regardless of the tokens that it signed. Invariant: an active signing key remains. If the key
+// is active, its published successor takes over, or Next if there is none. If it is pending, the previous key stays active.
 type WithdrawKey struct {
 	ID   string  `cbor:"1,keyasint"`
 	Next iam.Key `cbor:"2,keyasint"` // signs from now on, if nobody else can take over
@@ -47,7 +46,7 @@ func (c *WithdrawKey) apply(tx *store.Tx, m Meta) (any, error) {
 	later := slices.IndexFunc(others, func(other iam.Key) bool { return other.SignFrom > k.SignFrom })
 	tx.DeleteKey(k.ID)
 	switch {
-	case later >= 0: // the next one begins now at the latest, if the one that is withdrawn has begun
+	case later >= 0: // if the withdrawn key has started signing, its successor starts now at the latest
 		if next := others[later]; next.SignFrom > m.At && k.SignFrom <= m.At {
 			next.SignFrom = m.At
 			tx.PutKey(next)
