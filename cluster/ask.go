@@ -5,19 +5,17 @@ import (
 	"fmt"
 )
 
-// What packages above this one have their nodes ask each other goes over the cluster port as well. The
-// cluster carries it and does not know what it is about.
+// Higher-level packages also send their node-to-node requests over the cluster port. This package does not interpret them.
 
-// Offer lets the other members ask this node for what fn does, under a path of its own. A member that
-// asks a node which does not offer it, because it runs another version or is just starting, gets an error.
+// Offer registers fn as the handler of other members' requests to path. A member gets an error if it calls a node that has not registered
+// the path, because that node runs another version or is still starting.
 func Offer[Request, Reply any](n *Node, path string, fn func(context.Context, Request) (Reply, error)) {
 	n.rpc.offer("/room"+path, handle(func(ctx context.Context, _ caller, request Request) (Reply, error) {
 		return fn(ctx, request)
 	}))
 }
 
-// Ask asks another member, by its id, for what it offers under that path. After an error nobody knows
-// whether it was done.
+// Ask calls the handler that another member has registered with Offer. After an error, the request may or may not have run.
 func (n *Node) Ask(ctx context.Context, nodeID, path string, request, reply any) error {
 	m, ok := n.members.byID(nodeID)
 	if !ok {

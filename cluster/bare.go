@@ -7,8 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Bare is raft with the log and the settings of a node, and without everything else that a node is: what
-// the work of a node is measured against.
+// Bare is plain Raft with a node's log and settings. It is the baseline for benchmarks of a full node.
 type Bare struct {
 	*raft.Raft
 	log       *raftLog
@@ -43,7 +42,7 @@ func StartBare(path string, machine raft.FSM, transport raft.Transport, servers 
 	return &Bare{r, log, transport}, nil
 }
 
-// Close ends it.
+// Close stops Raft and closes the log.
 func (b *Bare) Close() error {
 	err := b.Shutdown().Error()
 	if tracked, ok := b.transport.(heartbeatTransport); ok {

@@ -172,7 +172,7 @@ func (c *Callers) Report() (leased int, conduct lease.Conduct) {
 	return c.leased(), c.record.Conduct(c.now())
 }
 
-// sweepCallers removes idle streams, and has the clients of callers suspended that are slow again and again.
+// sweepCallers removes idle streams, and suspends caching for clients whose callers are repeatedly slow.
 func (n *Node) sweepCallers() {
 	c := n.leases.callers
 	for waitFor(n.ctx, c.config.Length) {

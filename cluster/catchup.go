@@ -6,10 +6,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// ReadIndex returns when this node has applied all that the leader had applied when it was asked, for
-// callers to whom "there is no such thing" must not mean "I have not heard of it yet". The error is
-// an *iam.Error: who cannot know must not guess. All who wait share one question, so that a flood of wrong
-// names and secrets costs the leader next to nothing.
+// ReadIndex waits until this node has applied everything that the leader had applied at the time of the call. Use it when "not found"
+// must not mean "not replicated yet". If the node cannot be sure, it returns an *iam.Error. Concurrent callers share one request, so a
+// flood of wrong names and secrets costs the leader almost nothing.
 func (n *Node) ReadIndex(ctx context.Context) error {
 	if n.leases.lead() {
 		return nil

@@ -15,15 +15,14 @@ import (
 	"github.com/keystone-auth/keystone/internal/lease"
 )
 
-// A command carries the time of the node that was asked for it, and the state's clock never runs
-// backwards. So one command from a clock that is days ahead would do harm for good: sessions and locks
-// would be over at once, and what was revoked would be forgotten while its tokens live. Therefore the
-// leader takes no command from its future, and a node leads only where its clock is that of most others.
-// Who is more than lease.MostApart off the leader's clock, or behind that of the state, gets no lease: it would call
-// tokens good that have expired, or refuse good ones.
+// A command carries the time of the node that proposed it, and the state's clock never runs backward. So one command from a clock that is
+// days ahead would do permanent harm: sessions and locks would expire at once, and revocations would be forgotten while their tokens are
+// still valid. The leader therefore rejects commands dated in its future, and a node leads only if its clock agrees with most others. A
+// node that is more than lease.MaxApart off the leader's clock, or is behind the state's clock, gets no lease: it would accept expired
+// tokens or reject valid ones.
 const (
 	maxAhead   = lease.MaxApart
-	maxLate    = 2 * lease.MaxApart // of the state: its time may be mostAhead of the leader's
+	maxLate    = 2 * lease.MaxApart // behind the state, whose time may be maxAhead later than the leader's
 	clockPause = 2 * time.Second    // between two comparisons
 )
 

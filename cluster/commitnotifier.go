@@ -7,13 +7,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// commitNotifier has the followers know at once what is committed. Raft tells them with the next entries, or when none have come
-// for Timings.Commit: whoever was asked for a change on a follower would wait for that, and each revocation too, which
-// is confirmed when all members have applied it.
+// commitNotifier tells followers about commits immediately. Raft only tells them with the next entries, or after Timings.Commit. That
+// would delay every change made through a follower, and every revocation, which is confirmed once all members have applied it.
 //
-// What it sends is a message that raft could send itself (Ongaro, "In Search of an Understandable Consensus Algorithm", §5.3):
-// no entries, behind an entry that the follower was found to have in this very term. It names no later commit than that entry, for
-// what a follower has behind it may be the remains of another term.
+// It sends a message that raft could send itself (Ongaro, "In Search of an Understandable Consensus Algorithm", §5.3): an empty
+// AppendEntries whose previous entry the follower has confirmed in the current term. The commit index never exceeds that entry, because
+// the follower's later entries may be left over from another term.
 //
 // It relies on how raft handles such a message, so TestVersionOfRaft fails when the version of raft changes. Config.NoCommitNotices
 // switches it off.
@@ -27,7 +26,7 @@ type commitNotifier struct {
 	followers map[raft.ServerID]*followed
 }
 
-// followed is what is known of a follower. Its log is the leader's up to an entry, since some moment in a term.
+// followed records how far a follower's log is known to match the leader's, within one term.
 type followed struct {
 	address     raft.ServerAddress
 	like        raft.AppendEntriesRequest // the last message that it confirmed, without entries
@@ -40,7 +39,7 @@ func newCommitNotifier(m *members, off bool) *commitNotifier {
 	return &commitNotifier{members: m, off: off, news: make(chan struct{}, 1), followers: map[raft.ServerID]*followed{}}
 }
 
-// committed is told that there may be news. It never waits.
+// committed wakes run, because the commit index may have advanced. It never blocks.
 func (a *commitNotifier) committed() {
 	select {
 	case a.news <- struct{}{}:
@@ -48,7 +47,7 @@ func (a *commitNotifier) committed() {
 	}
 }
 
-// confirmed follows what raft sends, and what it hears.
+// confirmed records a follower's progress from an AppendEntries request and its response.
 func (a *commitNotifier) confirmed(id raft.ServerID, to raft.ServerAddress, sent *raft.AppendEntriesRequest, heard *raft.AppendEntriesResponse) {
 	if a.off || !heard.Success || sent.PrevLogEntry == 0 && len(sent.Entries) == 0 { // a heartbeat says nothing of the log
 		return
@@ -103,9 +102,8 @@ type announcement struct {
 	request raft.AppendEntriesRequest
 }
 
-// due is what followers could know and do not, where so much is committed in a term. Each is sent one message at a time. A follower
-// that was found to have something in another term may have entries by now that are not this leader's, and is told nothing
-// before raft has looked again.
+// due returns the messages for followers whose commit index is behind. Each follower has at most one in flight. A follower whose progress
+// was recorded in another term may now have another leader's entries, so it is skipped until raft has checked its log again.
 func (a *commitNotifier) due(commit, term uint64) map[raft.ServerID]announcement {
 	all := map[raft.ServerID]announcement{}
 	a.mu.Lock()

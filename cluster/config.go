@@ -90,14 +90,12 @@ type Config struct {
 	// Callers get leases from this node; nil: it has none. CacheLeases says that a client in the stored state has the option for that.
 	Callers     *Callers
 	CacheLeases bool
-	// FenceWaited is told how long each command that takes something away waited until it was so
-	// everywhere; nil: nobody is told.
+	// FenceWaited is called with how long each revoking command waited to take effect on all nodes. It may be nil.
 	FenceWaited func(time.Duration)
 	Now         func() iam.Time // the clock that commands carry; nil: the machine's
 }
 
-// Timings are the clocks of a node. Zero values stand for the defaults, which suit three nodes in
-// one or several data centres of a region.
+// Timings are a node's timeouts and intervals. Zero values select the defaults, which suit three nodes within one region.
 type Timings struct {
 	Heartbeat         time.Duration // without one for so long a follower asks for votes
 	Election          time.Duration
@@ -110,7 +108,7 @@ type Timings struct {
 	Retry             time.Duration // between two attempts to form or to join
 	GossipProbe       time.Duration
 	Lease             time.Duration // see lease.Config
-	LeaseMargin       float64       // as a part of one
+	LeaseMargin       float64       // a fraction: 0.05 is 5%
 }
 
 func (t Timings) withDefaults() Timings {
@@ -201,7 +199,7 @@ func (c *Config) checkInitial() error {
 
 func (t Timings) leases() lease.Config { return lease.Config{Length: t.Lease, Margin: t.LeaseMargin} }
 
-// withDefaults also brings the initial list into the one order in which all nodes look at it.
+// withDefaults also sorts the initial list, so that all nodes see the same order.
 func (c Config) withDefaults() Config {
 	c.Initial = slices.Clone(c.Initial)
 	slices.SortFunc(c.Initial, func(a, b Peer) int { return strings.Compare(a.Name, b.Name) })

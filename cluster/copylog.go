@@ -14,9 +14,9 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// A log that is in use can be opened by nobody else, so its node hands out what is committed of it.
+// No other process can open a log that is in use, so the running node streams a copy of the committed entries.
 
-// copied is an entry on its way; the first one of a copy says whose log it is.
+// copied is one record of the stream. The first identifies the node, and the rest are log entries.
 type copied struct {
 	Place location     `cbor:"1,keyasint,omitzero"`
 	Index uint64       `cbor:"2,keyasint,omitempty"`
@@ -57,7 +57,7 @@ func (n *Node) sendLog(w io.Writer) error {
 	return nil
 }
 
-// PlantLog makes a folder that OpenStopped can open of what CopyLog has sent. No node is ever started on it.
+// PlantLog writes the output of CopyLog to a folder that OpenStopped can open. No node is ever started on that folder.
 func PlantLog(folder string, source io.Reader) (err error) {
 	d := &dataDir{path: folder}
 	if err := os.MkdirAll(filepath.Dir(d.logFile()), 0o700); err != nil {

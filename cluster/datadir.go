@@ -19,7 +19,7 @@ const placeFormat = 1
 const orRecover = " if you have a copy. Otherwise, check whether the cluster works without this node. " +
 	"If it does, empty the data folder and let this node join again. If not, keep the folder and run keystone cluster recover"
 
-// location is cluster.json: who the owner of this data folder is, in which cluster.
+// location is the content of cluster.json: the node that owns this data folder, and its cluster.
 type location struct {
 	Format    int    `json:"format"`
 	ClusterID string `json:"cluster_id"` // empty before this node has one
@@ -43,7 +43,7 @@ type location struct {
 	Checksum string `json:"checksum,omitempty"`
 }
 
-// server is a member as it is told and kept.
+// server is a member as it is sent to other nodes and stored.
 type server struct {
 	ID      string `json:"id" cbor:"1,keyasint"`
 	Address string `json:"address" cbor:"2,keyasint"`
@@ -59,7 +59,7 @@ type dataDir struct {
 	location location
 }
 
-// openDataDir reads the folder's place, or begins one with a fresh node id.
+// openDataDir reads cluster.json, or creates it with a new node id.
 func openDataDir(path, name string) (*dataDir, error) {
 	if err := os.MkdirAll(filepath.Join(path, "raft"), 0o700); err != nil {
 		return nil, fmt.Errorf("the data folder %s is not usable: %w", path, err)
@@ -86,8 +86,7 @@ func openDataDir(path, name string) (*dataDir, error) {
 	return d, nil
 }
 
-// begin refuses a folder that has a log but has lost its place: under a new id the node would go on
-// with votes that the old id gave.
+// begin creates cluster.json. It refuses if the folder has a log, because the new id would inherit the votes of the old one.
 func (d *dataDir) begin(name string) error {
 	if _, err := os.Stat(d.logFile()); err == nil {
 		return fmt.Errorf("%s is missing although %s exists. Restore the missing file%s", d.file(), d.logFile(), orRecover)
@@ -99,7 +98,7 @@ func (d *dataDir) file() string { return filepath.Join(d.path, "cluster.json") }
 
 func (d *dataDir) logFile() string { return filepath.Join(d.path, "raft", "log.db") }
 
-// now returns the place as it is on disk.
+// now returns the current content of cluster.json.
 func (d *dataDir) now() location {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -121,8 +120,8 @@ func (d *dataDir) write(p location) error {
 	return nil
 }
 
-// settle compares the place with what raft has kept. A node that is known to others as one that
-// votes, and has lost its votes, must not vote again under that id: it could vote twice.
+// settle reconciles cluster.json with the Raft log. A voter that has lost its votes must not vote again under the same id, because it
+// could vote twice in a term.
 func (d *dataDir) settle(hasLog, hasState bool) error {
 	p := d.now()
 	before := p
@@ -144,7 +143,7 @@ func (d *dataDir) settle(hasLog, hasState bool) error {
 	return d.write(p)
 }
 
-// change writes down what edit makes of the place.
+// change applies edit to the location and saves the result.
 func (d *dataDir) change(edit func(*location)) error {
 	d.changing.Lock()
 	defer d.changing.Unlock()

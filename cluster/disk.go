@@ -21,8 +21,8 @@ const (
 	probeSize = 256 << 10              // what must fit before a disk counts as having room again
 )
 
-// disk is what this node knows of the room for its data. A node without room hands the leadership on if others can go
-// on. It votes and follows the log while its reserve lasts; after that it is silent until there is room again.
+// disk tracks the space for this node's data. A node with a full disk transfers the leadership if the others can continue. It votes and
+// follows the log while its reserve lasts, and is then silent until space is freed.
 type disk struct {
 	folder string
 	nodeID string
@@ -64,7 +64,7 @@ func (d *disk) low() bool {
 	return d.trouble() != nil || ok && d.least > 0 && free < d.least
 }
 
-// wait returns when there is room again after a write found none, and false when the node is closed first.
+// wait blocks until a full disk has space again. It returns false if the node is closed first.
 func (d *disk) wait(found error) bool {
 	d.waiting.Add(1)
 	defer d.waiting.Add(-1)
@@ -80,7 +80,7 @@ func (d *disk) wait(found error) bool {
 	return true
 }
 
-// probe finds out whether there is room by writing, for a quota shows in nothing else.
+// probe tests for free space by writing, because nothing else reveals a quota.
 func (d *disk) probe() error {
 	f, err := os.CreateTemp(d.folder, ".probe-*")
 	if err != nil {
@@ -129,13 +129,12 @@ func (l carefulLog) SetUint64(key []byte, value uint64) error {
 	return l.persist(func() error { return l.raftLog.SetUint64(key, value) })
 }
 
-// persist waits for room rather than to tell raft of an error. Raft panics without its term and vote; after
-// an error it goes by a membership that it has not stored, and a follower that has cut its log takes the
-// part that is gone for there. A node that waits is to the others like a process that is paused, which raft
-// bears; its transport is silent meanwhile, see raftTransport.
+// persist waits for disk space instead of returning an error, which raft handles badly. It panics if it cannot store its term or vote, it
+// uses a membership that it failed to store, and a follower that has truncated its log believes the deleted entries still exist. A
+// waiting node looks like a paused process, which raft tolerates. Its transport is silent meanwhile; see raftTransport.
 //
-// Every other error ends the node. Of what a broken disk has kept nobody knows, and a node that forgets a
-// vote or an entry can undo what others have relied on.
+// Any other error stops the node. A broken disk may have lost data, and a node that forgets a vote or an entry can undo decisions that
+// other nodes rely on.
 func (l carefulLog) persist(write func() error) error {
 	for {
 		err := l.disk.write(write)
@@ -153,7 +152,7 @@ func (l carefulLog) persist(write func() error) error {
 	}
 }
 
-// spaceCheck is the duty of a leader to lead only where there is room.
+// spaceCheck transfers the leadership when the leader runs low on disk space.
 type spaceCheck struct {
 	disk    *disk
 	nodeID  string

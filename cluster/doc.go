@@ -6,6 +6,5 @@
 // apart by ALPN, always under mutual TLS with identities that every holder of the cluster secret can
 // compute and check. Membership is what the Raft configuration says; gossip only gives hints.
 //
-// What must not go in: what a command means, who may ask for it, HTTP for people, and any reading
-// of the state.
+// The meaning of commands, authorization, the public HTTP API and reads of the state belong in other packages.
 package cluster

@@ -10,17 +10,15 @@ import (
 	"github.com/keystone-auth/keystone/internal/lease"
 )
 
-// errUnconfirmed is what came of a change of which nobody knows whether every node goes by it. The change
-// itself was made; to ask again, under the same request id, confirms it.
+// errUnconfirmed means that a change was made, but may not be in effect on every node. A retry with the same request id confirms it.
 var errUnconfirmed = errors.New("it is not known whether every node has received the change")
 
-// fenceGrace is how long a member may take to apply an entry before it rather stops answering until it
-// has. Mostly it needs a few milliseconds, and its readers notice nothing.
+// fenceGrace is how long a member may take to apply an entry before it suspends reads until it has. It usually needs a few milliseconds,
+// so readers notice nothing.
 const fenceGrace = 25 * time.Millisecond
 
-// fences hold back the success of a command that takes something away until no node answers by the
-// state before it, see package lease. One question at a time is under way to each member, for the
-// highest index that anybody waits for: hundreds of revocations at once wait together.
+// fences delay the reply to a revoking command until no node serves the earlier state; see package lease. Each member has one request in
+// flight, for the highest awaited index, so concurrent revocations share the wait.
 type fences struct {
 	ctx    context.Context // ends with the node
 	leases *leases
@@ -38,21 +36,20 @@ func newFences(ctx context.Context, l *leases, waited func(time.Duration)) *fenc
 	return f
 }
 
-// fenceRequest asks a member to answer by nothing older than the index.
+// fenceRequest asks a member to stop serving any state older than Index.
 type fenceRequest struct {
 	Term  uint64 `cbor:"1,keyasint"`
 	Index uint64 `cbor:"2,keyasint"`
 }
 
-// fenceReply says from which index on the member answers, which may be a higher one.
+// fenceReply gives the oldest index that the member may still serve. It can be higher than the requested one.
 type fenceReply struct {
 	Index uint64 `cbor:"1,keyasint"`
 
 	Callers int `cbor:"460,keyasint,omitempty"` // that hold a lease from the member
 }
 
-// confirm returns when no node answers by a state before index any more. The error says that nobody
-// knows: this node leads no longer, or the time is over.
+// confirm waits until no node serves a state older than index. It returns errUnconfirmed if this node loses the leadership or ctx ends.
 func (f *fences) confirm(ctx context.Context, index uint64) (*fsm.Receipt, error) {
 	start := time.Now()
 	for {
@@ -151,7 +148,7 @@ type fencePeer struct {
 	term, index uint64 // the highest that anybody waits for
 }
 
-// ask has the member asked, unless it is being asked already: then it is asked again after that.
+// ask sends a fence request to the member. If one is already in flight, the new request follows it.
 func (f *fences) ask(nodeID string, term, index uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -167,7 +164,7 @@ func (f *fences) ask(nodeID string, term, index uint64) {
 	}
 }
 
-// question asks until the member answers by what is wanted, or its lease is over anyway.
+// question repeats the fence request until the member confirms the index or its lease expires.
 func (f *fences) question(nodeID string, p *fencePeer) {
 	for {
 		f.mu.Lock()
@@ -191,7 +188,7 @@ func (f *fences) question(nodeID string, p *fencePeer) {
 	}
 }
 
-// wanted tells whether the member may still answer by something older.
+// wanted tells whether the member may still serve a state older than p.index.
 func (f *fences) wanted(nodeID string, p *fencePeer) bool {
 	waiting, leads := f.leases.grants.Unaware(p.term, f.leases.now(), p.index, []lease.Member{{ID: nodeID}})
 	return leads && len(waiting) > 0
@@ -222,7 +219,7 @@ func (f *fences) receive(ctx context.Context, _ caller, request fenceRequest) (f
 	_ = l.fsm.WaitApplied(grace, request.Index) // if not, this node has no lease until it has
 	if l.fsm.Applied() < request.Index || l.term() != request.Term {
 		if !l.own.Require(l.term(), request.Term, request.Index) {
-			return fenceReply{}, errNotLeader // this node is in another term, and who asks leads another one
+			return fenceReply{}, errNotLeader // the sender leads a term other than this node's
 		}
 		// The promise stops this node's answers and renewals, but not a caller that holds a lease already.
 		if l.callers.record.Idle(l.now()) {

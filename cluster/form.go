@@ -22,11 +22,9 @@ import (
 // tells anybody. The others take that decision over as it is, each writing it down before its first
 // vote.
 //
-// Why the first configuration holds all founders, and is not grown from one node: so no write is
-// ever acknowledged that only one disk holds. Why that is safe: a node id adopts one cluster in its
-// life, so of two clusters that were ever decided on at most one finds a majority, and all who adopt
-// a decision begin with the identical first log entry. A node that loses its disk in between comes
-// back under a new id, finds the others formed, and joins.
+// The first configuration holds all founders, instead of growing from one node, so that no write is acknowledged while only one disk has
+// it. This is safe because a node id only ever adopts one cluster: of two competing clusters at most one gets a majority, and all its
+// members start with the same first log entry. A node that loses its disk meanwhile returns under a new id, and joins normally.
 
 const greetTimeout = 2 * time.Second
 
@@ -47,7 +45,7 @@ type introduction struct {
 	ClusterID string   `cbor:"4,keyasint,omitempty"` // once it has a configuration
 	List      []Peer   `cbor:"6,keyasint,omitempty"` // the initial list that it was given
 	Founders  []server `cbor:"7,keyasint,omitempty"` // whom the cluster began with, if it knows
-	Member    bool     `cbor:"8,keyasint,omitempty"` // its configuration names who asks
+	Member    bool     `cbor:"8,keyasint,omitempty"` // its configuration includes the caller
 	Leader    string   `cbor:"9,keyasint,omitempty"` // the node id of the leader that it follows
 	Members   []server `cbor:"20,keyasint,omitempty"`
 }
@@ -60,9 +58,9 @@ type self struct {
 	dir       *dataDir
 	identity  *identity
 	members   *members
-	secrets   []string // fingerprints of those that this node takes, the one that counts first
-	// dispute is what another node's greeting made impossible. That node stops when it reads the
-	// answer, and without this the present one would wait for it for ever.
+	secrets   []string // fingerprints of the accepted cluster secrets, the current one first
+	// dispute is a configuration conflict found in another node's greeting. That node stops when it reads the reply, so this node would
+	// otherwise wait for it forever.
 	dispute atomic.Pointer[error]
 	// calledBy is the address of the last member of a cluster that greeted this node while it had no data. See callback.go.
 	calledBy atomic.Pointer[string]
@@ -213,7 +211,7 @@ func (f *bootstrapper) greet(ctx context.Context, address string) (introduction,
 	return intro, err
 }
 
-// decide takes the way in that the answers allow, and tells whether it was taken.
+// decide joins or founds a cluster if the answers allow it, and tells whether it did.
 func (f *bootstrapper) decide(ctx context.Context, answers []found, missing []string) (bool, error) {
 	var formed *introduction
 	for _, a := range answers {

@@ -14,8 +14,8 @@ type applyRequest struct {
 	FinishesUpgrade bool   `cbor:"320,keyasint,omitempty"`
 }
 
-// forward sends the entry to the leader: one hop, for a node that does not lead says so and sends
-// nothing on. The limit is at the entering node, where refusing early costs the network nothing.
+// forward sends the entry to the leader. There is only one hop: a node that does not lead refuses the entry. Concurrency is limited on
+// the sending node, where a refusal costs no network traffic.
 func (p *proposer) forward(ctx context.Context, leader target, e entry) (fsm.Result, error) {
 	if !admit(p.forwards) {
 		return fsm.Result{}, iam.Unavailable(time.Second, "This node is busy with too many changes. Nothing was changed: try again in a moment.")
@@ -30,8 +30,8 @@ func (p *proposer) forward(ctx context.Context, leader target, e entry) (fsm.Res
 	return result, nil
 }
 
-// receive is the leader's side of forward. What it takes over cannot be taken back: an entry that
-// cannot be applied would stop every node, again at each start.
+// receive is the leader's side of forward. It checks the entry first, because appending is irreversible: an entry that cannot be applied
+// would stop every node, at every start.
 func (p *proposer) receive(ctx context.Context, from caller, request applyRequest) (fsm.Result, error) {
 	if !p.members.leads() {
 		return fsm.Result{}, errNotLeader

@@ -29,7 +29,7 @@ type hint struct {
 	Address  string `cbor:"5,keyasint,omitempty"`
 }
 
-// gossip is this node's part in it.
+// gossip is this node's membership in the gossip pool.
 type gossip struct {
 	list      *memberlist.Memberlist
 	directory *directory
@@ -51,7 +51,7 @@ type gossipConfig struct {
 	logger    *slog.Logger
 }
 
-// startGossip begins to talk. The packets stay the node's to close: it tries again after an error.
+// startGossip starts memberlist. It never closes c.packets, so that the node can retry after an error.
 func startGossip(c gossipConfig) (*gossip, error) {
 	keys := [][]byte{c.secret.GossipKey()}
 	for _, s := range c.previous {
@@ -75,7 +75,7 @@ func startGossip(c gossipConfig) (*gossip, error) {
 	config.ProbeTimeout = c.probe / 2
 	config.GossipInterval = c.probe / 5
 	config.RequireNodeNames = true
-	config.EnableCompression = false // of messages of some hundred bytes, with tables of 20 KB for each
+	config.EnableCompression = false // messages are a few hundred bytes, and each would need 20 KB of tables
 	config.TCPTimeout = 2 * time.Second
 	config.DeadNodeReclaimTime = 5 * c.probe // a node that crashed may come back under another address
 	list, err := memberlist.Create(config)
@@ -137,13 +137,13 @@ func (d *directory) NotifyLeave(node *memberlist.Node) {
 	delete(d.alive, node.Name)
 }
 
-// close says good-bye, which is no leave from the cluster, and stops.
+// close leaves the gossip pool and stops. The node remains a member of the cluster.
 func (g *gossip) close() {
 	_ = g.list.Leave(250 * time.Millisecond)
 	_ = g.list.Shutdown()
 }
 
-// gossipDelegate implements memberlist.Delegate: it has something to say and nothing to send.
+// gossipDelegate implements memberlist.Delegate. It only provides the node's metadata.
 type gossipDelegate struct{ meta []byte }
 
 // NodeMeta implements memberlist.Delegate.
@@ -232,8 +232,8 @@ func (t *gossipTransport) readStreams() {
 	}
 }
 
-// FinalAdvertiseAddr implements memberlist.Transport. memberlist wants numbers; it asks again
-// whenever it speaks of this node, so that a name may move.
+// FinalAdvertiseAddr implements memberlist.Transport. memberlist needs an IP address. It asks each time it advertises this node, so the
+// address behind a DNS name may change.
 func (t *gossipTransport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	ctx, cancel := context.WithTimeout(t.mux.ctx, 2*time.Second)
 	defer cancel()
@@ -285,8 +285,7 @@ func (t *gossipTransport) DialAddressTimeout(to memberlist.Address, timeout time
 // StreamCh implements memberlist.Transport.
 func (t *gossipTransport) StreamCh() <-chan net.Conn { return t.streams }
 
-// Shutdown implements memberlist.Transport. It ends what reads, and leaves the port open for another
-// beginning.
+// Shutdown implements memberlist.Transport. It stops the readers, but leaves the port open so that gossip can start again.
 func (t *gossipTransport) Shutdown() error {
 	t.once.Do(func() {
 		close(t.done)
@@ -296,7 +295,7 @@ func (t *gossipTransport) Shutdown() error {
 	return t.conn.SetReadDeadline(time.Time{})
 }
 
-// resolve turns a host:port into the numbers that it has at this moment.
+// resolve replaces the host in host:port with its current IP address.
 func resolve(ctx context.Context, address string) (string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {

@@ -56,14 +56,14 @@ type caller struct {
 	replaces  string // the cluster in whose place this one came, if it was recovered from it
 }
 
-// identity is who this node is and whom it believes.
+// identity holds this node's certificate and the authorities that it trusts.
 type identity struct {
 	nodeID    string
 	authority authority
 	trusted   *x509.CertPool
 	members   *members
 
-	replaces string // see place
+	replaces string // see location.Replaces
 
 	mu        sync.Mutex
 	clusterID string
@@ -181,7 +181,7 @@ func (id *identity) config(protocols []string, verify func(tls.ConnectionState) 
 	}
 }
 
-// identify proves the other end's certificate and reads who it is.
+// identify verifies the peer's certificate and returns the identity in it.
 func (id *identity) identify(state tls.ConnectionState) (caller, error) {
 	if len(state.PeerCertificates) == 0 {
 		return caller{}, errors.New("it presents no certificate")
@@ -206,9 +206,8 @@ func (id *identity) identify(state tls.ConnectionState) (caller, error) {
 	return caller{clusterID: leaf.URIs[0].Host, nodeID: nodeID, replaces: leaf.URIs[0].Query().Get("replaces")}, nil
 }
 
-// check decides whether a node may be talked to in that protocol. A node of another cluster never
-// is. Strangers of this cluster's secret are heard on RPC alone, where each route decides again: a
-// newcomer has to ask somebody.
+// check decides whether a peer may use a protocol. Nodes of other clusters never may. Non-members with the cluster secret may use only
+// RPC, which they need in order to join. Each RPC route then checks access again.
 func (id *identity) check(c caller, protocol string) error {
 	ours := id.cluster()
 	switch {

@@ -84,7 +84,7 @@ func (s *Stopped) HasAllUpTo(index uint64) bool {
 	return s.First == 1 && s.log.entries().unbrokenFrom(index) == 1
 }
 
-// Close gives the folder back.
+// Close closes the log.
 func (s *Stopped) Close() error {
 	if s.LogDamaged {
 		return nil
@@ -118,8 +118,8 @@ func (s *Stopped) Members(state store.Meta) ([]Member, error) {
 	return membersOf(raft.DecodeConfiguration(data).Servers), nil
 }
 
-// Remains are what a node keeps in a folder for its part in a cluster, in the order in which they are taken away: without
-// the first no node starts on the folder.
+// Remains returns the paths of the cluster's files in a data folder, in the order in which to remove them. Once the first is gone, no
+// node starts on the folder.
 func Remains(folder string) []string {
 	d := &dataDir{path: folder}
 	return []string{d.file(), filepath.Dir(d.logFile())}

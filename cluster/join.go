@@ -209,7 +209,7 @@ func (a *admission) answers(ctx context.Context, s raft.Server) bool {
 	return err == nil
 }
 
-// settle waits as long as it takes.
+// settle sends the future's result to done, with no timeout.
 func settle(f raft.Future, done chan<- error) { done <- f.Error() }
 
 // await waits for raft without trusting that it answers: a future can stay silent for ever when raft

@@ -39,7 +39,7 @@ func (l *leadership) add(duty func(ctx context.Context)) {
 	}
 }
 
-// run follows raft's word until stop is closed, which must come after raft has ended.
+// run handles raft's leadership notifications until stop is closed, which must happen after raft has shut down.
 func (l *leadership) run(stop <-chan struct{}) {
 	end := func() {}
 	over := make(chan struct{}) // closed when the last leadership has ended
@@ -106,9 +106,9 @@ func (l *leadership) lead(ctx context.Context) {
 	running.Wait()
 }
 
-// promotion is the duty that gives newcomers the right to vote, once they have followed the log
-// closely for a while. A node that says that it is not to vote stays without. Nobody loses it by being away: a cluster that shrinks by itself would soon
-// be one node. Only a node that replaces a dead one of its name takes its place.
+// promotion is the leader's duty that makes new nodes voters once they have kept up with the log for a while. It skips nodes that report
+// themselves as non-voters. Absent voters are never demoted, because a cluster that shrinks automatically would soon be one node. A dead
+// voter is only replaced by a new node with the same name.
 type promotion struct {
 	members       *members
 	survey        func(ctx context.Context, s raft.Server) (report, error)

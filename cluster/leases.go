@@ -17,12 +17,11 @@ import (
 
 const (
 	renewalPause = 20 * time.Millisecond // between two requests of a node that has no lease
-	maxRenewals  = 3                     // under way: one that is lost must not keep the next one back
+	maxRenewals  = 3                     // in flight at once, so that a lost request does not delay the next
 )
 
-// leases is this node's part in the leases of the cluster: it asks for its own while another node leads,
-// and gives them while it leads itself. The rules are those of package lease; this type brings them
-// terms, messages and the time.
+// leases requests this node's lease while it follows, and grants leases while it leads. Package lease has the rules. This type supplies
+// the terms, the messages and the time.
 type leases struct {
 	config  lease.Config
 	nodeID  string
@@ -51,7 +50,7 @@ type leases struct {
 	waiting  atomic.Pointer[slowedTime] // nil unless the clock is behind the state; see keepTimeRunning
 	wake     chan struct{}
 	renewals chan struct{}
-	jumped   chan struct{} // the time of day has
+	jumped   chan struct{} // signaled when the wall clock jumps
 	apart    difference
 	counts   leaseCounts
 	said     repetition
@@ -105,7 +104,7 @@ func (l *leases) timeAt(now lease.Stamp) time.Duration {
 // claim is the time of day that this node compares with that of others.
 func (l *leases) claim(now lease.Stamp) time.Duration { return l.own.Claim(now, l.day()) }
 
-// run renews this node's lease for ever, or makes it from what the others sent back while it leads.
+// run renews this node's lease until ctx ends. The leader derives its own lease from the followers' requests.
 func (l *leases) run(ctx context.Context) {
 	held := false
 	for ctx.Err() == nil {
@@ -132,8 +131,8 @@ func (l *leases) run(ctx context.Context) {
 	}
 }
 
-// watch compares the clock of leases with the time of day. The two move apart when somebody sets the time, and when a
-// machine was frozen as a whole, as hypervisors do: it would take a lease that is over for good.
+// watch compares the lease clock with the wall clock. They diverge when the time is set, or when a hypervisor freezes the machine. After
+// a freeze, the node would otherwise treat an expired lease as valid.
 func (l *leases) watch() {
 	now, day := l.now(), l.day()
 	l.keepTimeRunning(now, day)
@@ -159,7 +158,7 @@ func (l *leases) watch() {
 	}
 }
 
-// sleep ends early when somebody misses the lease.
+// sleep waits for pause, or until miss is called.
 func (l *leases) sleep(ctx context.Context, pause time.Duration) {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
@@ -174,7 +173,7 @@ func (l *leases) sleep(ctx context.Context, pause time.Duration) {
 // miss has the lease renewed at once.
 func (l *leases) miss() { signal(l.wake) }
 
-// signal leaves word for whoever looks next; once is enough.
+// signal sends on c without blocking. One pending signal is enough.
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -232,8 +231,8 @@ func (l *leases) compare(asked lease.Stamp, ours, leaders time.Duration) (same b
 	return false
 }
 
-// difference is by how much the time of day here is ahead of the leader's, where that is too much. Several questions are under way at
-// a time, and what counts is the latest one, whichever answer comes last.
+// difference is how far this node's wall clock is ahead of the leader's, or 0 if within tolerance. Replies can arrive out of order, so
+// the most recently sent request wins.
 type difference struct {
 	mu    sync.Mutex
 	asked lease.Stamp
@@ -299,8 +298,8 @@ func (l *leases) lead() bool {
 	return true
 }
 
-// leaseRequest also says by which rules the node counts. A node of other rules gets no lease, and its word
-// gives the leader none: a leader with shorter leases would not wait for longer ones to end.
+// leaseRequest includes the node's lease settings. A node with different settings gets no lease, and does not count toward the leader's
+// lease: a leader with shorter leases would not wait for longer ones to expire.
 type leaseRequest struct {
 	Lease lease.Request `cbor:"1,keyasint"`
 	Rules lease.Config  `cbor:"2,keyasint"`
@@ -339,8 +338,7 @@ func (l *leases) voters() []lease.Member {
 	return latest
 }
 
-// everybody is whom a confirmation waits for: the members of the configuration that is committed and of
-// the one that may be soon.
+// everybody returns the members that a confirmation waits for: those of the committed configuration and of the latest one.
 func (l *leases) everybody() []lease.Member {
 	latest, committed := l.look()
 	for _, m := range committed {
@@ -405,8 +403,8 @@ func (l *leases) takeOver(ctx context.Context, barrier func(context.Context) err
 	return nil
 }
 
-// drain returns when a node that is to leave the cluster holds no lease and gets none any more: nobody
-// waits for a node that is no member.
+// drain stops granting leases to a node that is being removed, and waits for its lease to expire. Revocations do not wait for
+// non-members.
 func (l *leases) drain(ctx context.Context, nodeID string) error {
 	until, ok := l.grants.Bar(l.term(), nodeID)
 	if !ok || !waitFor(ctx, l.now().Until(until)) {

@@ -15,7 +15,7 @@ const (
 	strangerTimeout = time.Second
 )
 
-// live is a node's life between Start and Close.
+// live forms, joins or resumes the cluster, and then watches the membership until Close.
 func (n *Node) live() {
 	var err error
 	if n.self.dir.now().Joined {
@@ -33,10 +33,9 @@ func (n *Node) live() {
 	n.watch(n.ctx)
 }
 
-// resume continues with the data that this node has. Initial and Join have no say then, but if they
-// lead to another cluster and nowhere to this node's own, the operator has mixed up two data folders,
-// and is told. One address of several with a stranger behind it is that stranger's fault: it must not
-// be able to keep the members from starting.
+// resume starts from this node's existing data. Initial and Join no longer decide the membership. But if they lead to another cluster and
+// never to this node's own, the operator has mixed up data folders, and gets an error. A single foreign node among several addresses must
+// not keep the members from starting.
 func (n *Node) resume(ctx context.Context) error {
 	if err := n.strangers(ctx); err != nil {
 		return err
@@ -85,7 +84,8 @@ func (n *Node) isLeftBehind(err error) bool {
 // be a second cluster with another history.
 var errReplaced = errors.New("the cluster was recovered without this node")
 
-// stranger makes a sentence of err if it says that somebody else's node answered.
+// stranger returns an error for the operator if err shows that a node with another cluster id or secret answered. Otherwise it returns
+// nil.
 func (n *Node) stranger(address string, err error) error {
 	if errors.Is(err, errForeignSecret) {
 		return fmt.Errorf("the node at %s has a different cluster secret, so this node can't talk to it. Check the secret and the node addresses. Also check that %s is the right data folder", address, n.config.DataDir)
@@ -152,7 +152,7 @@ func (n *Node) location(ctx context.Context) (out bool, err error) {
 	}
 	switch {
 	case n.members.empty():
-		// Taken in once, and not sent the log yet: or whoever took it in was deposed at that moment.
+		// This node was admitted but has no log yet, or the leader that admitted it lost the leadership just then.
 		_, _ = n.bootstrapper.askToJoin(ctx)
 		return false, nil
 	case !member:
@@ -252,7 +252,7 @@ func (n *Node) Close(ctx context.Context) error {
 func (n *Node) close(ctx context.Context) error {
 	close(n.closed) // no proposals from here on
 	r := n.members.raft.Load()
-	if r != nil && r.State() == raft.Leader && n.damage() == nil && n.otherVoters() { // that StepDown did not reach, or to which it came back
+	if r != nil && r.State() == raft.Leader && n.damage() == nil && n.otherVoters() { // StepDown did not work, or the leadership came back
 		_ = bounded(ctx, func() { _ = r.LeadershipTransfer().Error() })
 	}
 	n.cancel()
@@ -266,8 +266,8 @@ func (n *Node) close(ctx context.Context) error {
 		g.close()
 	}
 	_ = n.packets.Close()
-	n.config.FSM.Stop() // raft would wait for one that waits for a full disk
-	n.mux.close()       // first, so that raft waits for no answer of a node that gives none
+	n.config.FSM.Stop() // otherwise raft would wait for a state machine that is blocked on a full disk
+	n.mux.close()       // before raft's shutdown, which would wait for unresponsive nodes
 	if r = n.members.raft.Load(); r != nil {
 		// The future also closes the transport.
 		if err := bounded(ctx, func() { _ = r.Shutdown().Error(); _ = transport.closeAfterHeartbeats() }); err != nil {
@@ -286,7 +286,7 @@ func (n *Node) close(ctx context.Context) error {
 	return nil
 }
 
-// bounded waits for fn, but not for ever: whoever stops a node must not be kept by another one.
+// bounded waits for fn for at most closeTimeout, so that another node cannot block a shutdown.
 func bounded(ctx context.Context, fn func()) error {
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()

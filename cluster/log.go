@@ -22,8 +22,7 @@ const repeatAfter = 30 * time.Second
 // electionMessage is raft's warning before an election. A single node logs it at every start.
 const electionMessage = "heartbeat timeout reached, starting election"
 
-// raftLogger lets raft speak into our log. Only warnings and errors: the rest tells raft's authors
-// more than an operator.
+// raftLogger forwards raft's warnings and errors to our log. The lower levels are of little use to an operator.
 func raftLogger(to *slog.Logger, closed <-chan struct{}) hclog.Logger {
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Output: io.Discard, Level: hclog.Warn})
 	logger.RegisterSink(&logSink{to: to.With("part", "raft"), closed: closed})
@@ -36,9 +35,8 @@ type logSink struct {
 	said   repetition
 }
 
-// Accept implements hclog.SinkAdapter. What raft calls an error is one failed attempt among many: a
-// vote, a heartbeat, a dial. So all are warnings, and connections that break while this node stops
-// are none.
+// Accept implements hclog.SinkAdapter. Raft's errors are single failed attempts (a vote, a heartbeat, a dial), so they are logged as
+// warnings. Nothing is logged during shutdown, when connections are expected to break.
 func (s *logSink) Accept(_ string, level hclog.Level, message string, args ...any) {
 	if level < hclog.Warn || isClosed(s.closed) || s.said.before(message+peerIn(args)) {
 		return
@@ -49,7 +47,7 @@ func (s *logSink) Accept(_ string, level hclog.Level, message string, args ...an
 	s.to.Log(context.Background(), slog.LevelWarn, message, args...)
 }
 
-// repetition remembers what was said a short time ago.
+// repetition remembers recent log messages, to suppress repeats.
 type repetition struct {
 	mu sync.Mutex
 	at map[string]time.Time

@@ -234,7 +234,7 @@ func (l *raftLog) Close() error {
 	return errors.Join(l.store.Close(), l.file.Close())
 }
 
-// mapped calls fn with where in memory the file lies. It lies there for as long as fn runs.
+// mapped calls fn with the address and size of the file's memory mapping, which stays valid while fn runs.
 func (l *raftLog) mapped(fn func(address, size uintptr) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -244,5 +244,5 @@ func (l *raftLog) mapped(fn func(address, size uintptr) error) error {
 	return l.file.Mapped(fn)
 }
 
-// MappedLog calls fn with where in memory the log's file lies. It lies there for as long as fn runs.
+// MappedLog calls fn with the address and size of the log's memory mapping, which stays valid while fn runs.
 func (n *Node) MappedLog(fn func(address, size uintptr) error) error { return n.log.mapped(fn) }

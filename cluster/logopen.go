@@ -27,7 +27,7 @@ const rewriteBytes = 4 << 20
 
 func openLog(path string) (*raftLog, error) { return openLogFile(path, false) }
 
-// openLogFile verifies and opens the log, or only to read it, which changes not a byte.
+// openLogFile verifies and opens the log. With readOnly, the file is never modified.
 func openLogFile(path string, readOnly bool) (*raftLog, error) {
 	l := &raftLog{path: path, readOnly: readOnly}
 	switch err := l.open(); {
@@ -76,7 +76,7 @@ func (l *raftLog) open() (err error) {
 	return nil
 }
 
-// isUsed is used for a caller that holds l.mu.
+// isUsed is like the method used, for a caller that holds l.mu.
 func (l *raftLog) isUsed() bool { return len(l.held) > 0 || l.mark.Votes.Term > firstTerm }
 
 // verify checks every page, entry and vote before the library follows a pointer. It returns the entries that have no

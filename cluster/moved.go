@@ -9,11 +9,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The configuration says under which address a member is reached, and only a leader can change it. Where most
-// addresses have changed at once there is no leader, nor can there be one: the nodes ask for votes where nobody
-// is any more. So a node remembers what members say of themselves when it asks them for their whereabouts at the
-// addresses that its operator gave (Initial and Join), and dials them there. These are hints: whoever answers
-// still has to prove that he is the node that was wanted.
+// Member addresses are in the Raft configuration, which only a leader can change. If most addresses change at once, no leader can be
+// elected, because vote requests go to the old addresses. So a node greets the addresses in Initial and Join, remembers the address that
+// each member reports, and dials the member there. These are only hints: the peer must still prove its node id.
 
 // whereabouts are the addresses of members that are not where the configuration says.
 type whereabouts struct {
@@ -40,7 +38,7 @@ func (m *members) note(nodeID, address string) {
 	m.moved.heard[nodeID] = address
 }
 
-// whereIs returns the address at which to dial the node, which the configuration has at that other one.
+// whereIs returns the address that the node last reported, or else the configured one.
 func (m *members) whereIs(nodeID, configured string) string {
 	m.moved.mu.Lock()
 	defer m.moved.mu.Unlock()
@@ -50,7 +48,7 @@ func (m *members) whereIs(nodeID, configured string) string {
 	return configured
 }
 
-// unnote drops a hint that led nowhere, so that the configuration has its turn.
+// unnote drops a hint that could not be dialed, so that the configured address is tried next.
 func (m *members) unnote(nodeID, address string) {
 	m.moved.mu.Lock()
 	defer m.moved.mu.Unlock()
@@ -66,8 +64,7 @@ type greeted struct {
 	err     error
 }
 
-// greetSeeds greets everybody by whom this node may find its cluster, all at once. Those that are members are looked for
-// where they say that they are from then on, and know where this node is.
+// greetSeeds greets all seeds concurrently. This node and the members among them learn each other's current addresses.
 func (n *Node) greetSeeds(ctx context.Context) []greeted { return n.greetAddresses(ctx, n.seeds()) }
 
 func (n *Node) greetAddresses(ctx context.Context, seeds []string) []greeted {
@@ -104,7 +101,7 @@ func (n *Node) seeds() (addresses []string) {
 	return addresses
 }
 
-// settlePause is long enough for what raft was doing with the answer of a follower to be over.
+// settlePause gives raft time to finish processing a follower's response.
 const settlePause = 100 * time.Millisecond
 
 // settle changes the address of a member in the configuration, on the leader, and leaves its vote alone. raft 1.7.3 reads
@@ -125,7 +122,7 @@ func (m *members) settle(ctx context.Context, closed <-chan struct{}, nodeID, ad
 			return err
 		case <-time.After(5 * time.Millisecond):
 		}
-		// It counts as soon as it is in the leader's log; that it is committed may take this member's voice.
+		// The change takes effect once it is in the leader's log. Committing it may need this member's acknowledgment.
 		if s, ok := m.byID(nodeID); ok && string(s.Address) == address {
 			m.moved.pause("")
 			return <-changed

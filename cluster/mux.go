@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// What is spoken on the cluster port. The protocol is agreed on inside the TLS handshake (ALPN, RFC
-// 7301), so nothing is read from anybody who has not proven who he is.
+// The protocols of the cluster port. They are negotiated in the TLS handshake (ALPN, RFC 7301), so no data is read from an
+// unauthenticated peer.
 const (
 	protocolRaft   = "ks-raft/1"
 	protocolRPC    = "ks-rpc/1"
@@ -34,7 +34,7 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }
 
-// mux is the cluster port: it accepts, proves and sorts connections, and makes outgoing ones.
+// mux is the cluster port. It authenticates incoming connections, routes them by protocol, and dials outgoing ones.
 type mux struct {
 	latencies latencies
 
@@ -97,7 +97,7 @@ func (m *mux) accept() {
 	}
 }
 
-// receive proves who is there and hands the connection to whoever speaks its protocol.
+// receive authenticates the peer and queues the connection for its protocol.
 func (m *mux) receive(raw net.Conn) {
 	conn, err := m.handshake(raw)
 	<-m.handshakes
@@ -139,7 +139,7 @@ func (m *mux) handshake(raw net.Conn) (*peerConn, error) {
 	return conn, m.remember(conn)
 }
 
-// remember keeps the connection in view, so that it ends with its node's membership and with the mux.
+// remember tracks the connection, so that it is closed when the peer is removed or the mux closes.
 func (m *mux) remember(conn *peerConn) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -246,7 +246,7 @@ func (m *mux) close() {
 	m.running.Wait()
 }
 
-// peerConn is a proven connection.
+// peerConn is an authenticated connection.
 type peerConn struct {
 	*tls.Conn
 	caller caller
@@ -261,7 +261,7 @@ func (c *peerConn) Close() error {
 	return c.Conn.Close()
 }
 
-// queue hands over the connections of one protocol; it is the net.Listener of who speaks it.
+// queue is the net.Listener for the connections of one protocol.
 type queue struct {
 	address net.Addr
 	conns   chan net.Conn

@@ -139,7 +139,7 @@ func newNode(c Config, dir *dataDir, log *raftLog) (*Node, error) {
 	return n, nil
 }
 
-// wire makes the parts and lets them be asked.
+// wire creates the node's components and starts the RPC server.
 func (n *Node) wire() {
 	c, id := &n.config, n.self.nodeID
 	n.client = newRPCClient(n.mux)
@@ -384,8 +384,8 @@ func (n *Node) Trouble() error {
 // ReadOnly tells whether nothing can be changed in the whole cluster, because most disks are full.
 func (n *Node) ReadOnly() bool { return n.disk.readOnly.Load() }
 
-// Now is the time of day to go by. It is the machine's as long as that is the other nodes' as well, never jumps when
-// somebody sets the clock, and is never before that of the last change of the state.
+// Now returns the time that this node uses. It follows the machine's clock while that agrees with the other nodes, never jumps when the
+// clock is set, and is never earlier than the last change to the state.
 func (n *Node) Now() iam.Time { return timeAt(n.leases.time()) }
 
 // timeAt is the time so long after 1970.

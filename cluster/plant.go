@@ -18,8 +18,7 @@ type Seed struct {
 	replaces                         string
 }
 
-// NewSeed makes the node's identity. It is a new one in a cluster that exists too: under the id of a node that
-// was lost it could vote a second time.
+// NewSeed creates a new node id, even for an existing cluster: under the id of a lost node, this node could vote twice.
 func NewSeed(clusterID, name, address string) (Seed, error) {
 	if !nameForm.MatchString(name) {
 		return Seed{}, fmt.Errorf("the node name %q is not usable: give 1 to 63 letters, digits, dots, hyphens or underscores", name)
@@ -30,15 +29,14 @@ func NewSeed(clusterID, name, address string) (Seed, error) {
 	return Seed{clusterID: clusterID, name: name, nodeID: newNodeID(name), address: address}, nil
 }
 
-// Replacing has the node tell those of that cluster that theirs goes on without them.
+// Replacing returns a seed whose node tells the members of the given cluster that it was recovered without them.
 func (s Seed) Replacing(clusterID string) Seed {
 	s.replaces = clusterID
 	return s
 }
 
-// Begin makes an empty data folder that of a new cluster's only node. So the cluster is begun by whoever asked
-// for it, once: a node that only ever joins and has lost its disk cannot begin a second one by mistake. After an
-// error the folder is as it was.
+// Begin initializes an empty data folder for the only node of a new cluster. Founding is an explicit, one-time step, so a join-only node
+// that has lost its disk cannot found a second cluster by mistake. After an error the folder is unchanged.
 func (s Seed) Begin(folder string) error {
 	return s.settle(folder, func(log *raftLog) error {
 		config := raftConfig(s.nodeID, Timings{}.withDefaults(), nil)
@@ -71,14 +69,12 @@ func HasData(folder string) bool {
 	return false
 }
 
-// Plant puts the node into an empty data folder. The log is left empty, and in the state's own term, so that
-// it goes on behind the state's last entry: whoever joins finds the entries before that gone and is sent the
-// state as a whole. With a log from its first entry a newcomer would apply that to nothing, and miss
-// everything that the state held from the beginning.
+// Plant sets the node up in an empty data folder. The log starts empty and in the state's term, so it continues after the state's last
+// entry, and joining nodes receive a snapshot. If the log began at entry 1, they would replay it on an empty state and miss the planted
+// data.
 //
-// state is to put the state file into its place. The place of the node is written last: before that no node
-// starts on the folder, so that a crash in between leaves nothing that would be taken for a cluster. After
-// an error the folder is as it was.
+// The function state must install the state file. cluster.json is written last, and no node starts without it, so a crash leaves nothing
+// that looks like a cluster. After an error the folder is unchanged.
 func (s Seed) Plant(folder string, term uint64, state func() error) error {
 	if term <= firstTerm {
 		return fmt.Errorf("BUG: the Raft term of a restored log must be greater than %d, but is %d", firstTerm, term)
@@ -91,7 +87,7 @@ func (s Seed) Plant(folder string, term uint64, state func() error) error {
 	}, state)
 }
 
-// settle makes the log, then the state, and writes the node's place last.
+// settle writes the log, then the state, and cluster.json last.
 func (s Seed) settle(folder string, begin func(*raftLog) error, state func() error) (err error) {
 	d := &dataDir{path: folder}
 	if HasData(folder) {

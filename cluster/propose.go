@@ -12,8 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// Budgets: what a caller waits, more than what one forward may take, more than what the entry may
-// wait for raft's queue.
+// The timeouts are nested: a proposal may take longer than one forward, and a forward longer than the wait for raft's queue.
 const (
 	proposeTimeout = 5 * time.Second
 	forwardTimeout = 3 * time.Second
@@ -77,7 +76,7 @@ func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Comma
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	// Whoever was told of a change sees it on the node that told him.
+	// The caller must be able to read its own write on this node.
 	if err := p.fsm.WaitApplied(ctx, result.Index); err != nil {
 		return fsm.Result{}, iam.Unavailable(time.Second, "The change was made, but it is not visible on this node yet.")
 	}
@@ -93,8 +92,7 @@ type entry struct {
 	finishesUpgrade bool // see versionGate.pass
 }
 
-// carry sends the entry until its outcome is known. Every attempt may be repeated: after those that
-// prove that nothing happened trivially so, and after the others because of the request id.
+// carry sends the entry until its outcome is known. Retries are safe: either the attempt did nothing, or the request id deduplicates it.
 func (p *proposer) carry(ctx context.Context, e entry) (fsm.Result, error) {
 	unknown := false
 	for {
@@ -104,8 +102,7 @@ func (p *proposer) carry(ctx context.Context, e entry) (fsm.Result, error) {
 		result, err := p.attempt(ctx, e)
 		var refusal *iam.Error
 		refused := errors.As(err, &refusal)
-		// After an attempt of which nobody knows what came of it, "not now" is no answer: it speaks of the
-		// last attempt alone.
+		// After an attempt with an unknown outcome, a temporary refusal is not final: it describes only the latest attempt.
 		if err == nil || refused && !(unknown && refusal.Code == iam.TemporarilyUnavailable) {
 			return result, err
 		}
@@ -205,8 +202,8 @@ func (p *proposer) apply(ctx context.Context, e entry) (fsm.Result, error) {
 		return fsm.Result{}, fmt.Errorf("BUG: applying the change gave a result of the unexpected type %T. Report this bug", future.Response())
 	}
 	if response.Revokes {
-		// A refusal too: that there is no such thing may be news of a moment ago. And a retry, whose own
-		// entry changed nothing, confirms what the first one did.
+		// Refusals wait too, because "not found" may result from a revocation a moment ago. So does a retry: its own entry changed nothing, but
+		// it confirms the first attempt.
 		if response.Result.Receipt, err = p.fences.confirm(ctx, future.Index()); err != nil {
 			return fsm.Result{}, err
 		}
@@ -222,8 +219,8 @@ type confirmRequest struct {
 	Index uint64 `cbor:"1,keyasint"`
 }
 
-// AwaitRevocation returns when no node answers by a state before the one that this node has. It is for callers
-// who find done what they came to do: whoever did it may still be waiting for the other nodes.
+// AwaitRevocation waits until no node serves a state older than this node's. It is for callers that find their revocation already made:
+// the request that made it may still be waiting for the other nodes.
 func (n *Node) AwaitRevocation(ctx context.Context) (*fsm.Receipt, error) {
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()

@@ -17,8 +17,8 @@ const (
 	raftIOTimeout  = 10 * time.Second
 )
 
-// firstTerm is that of the first entry. The first vote is given in a later one, so a log without
-// entries in this term was being begun when the process died, and nobody has relied on it.
+// firstTerm is the term of the first entry. Voting starts in a later term, so an empty log in this term is left from an interrupted
+// bootstrap, and no node has relied on it.
 const firstTerm = 1
 
 // used tells whether this node ever voted or was sent an entry.
@@ -28,7 +28,7 @@ func (l *raftLog) used() bool {
 	return l.isUsed()
 }
 
-// clean undoes a beginning that was cut short, which raft would refuse to repeat.
+// clean undoes an interrupted bootstrap, which raft would refuse to repeat.
 func (l *raftLog) clean() error {
 	if l.used() {
 		return nil

@@ -7,16 +7,15 @@ import (
 	metrics "github.com/hashicorp/go-metrics/compat" // the library that raft writes to, which a build tag chooses
 )
 
-// RaftFigures takes what raft says of its own work. The names are those of raft's documents, without
-// the word raft: commitTime, leader.dispatchLog, fsm.applyBatch and so on.
+// RaftFigures receives raft's metrics. The names are those in raft's documentation, without the prefix "raft.": commitTime,
+// leader.dispatchLog, fsm.applyBatch and so on.
 type RaftFigures struct {
 	Took    func(name string, d time.Duration)
 	Counted func(name string, n float64)
 }
 
-// ObserveRaft has the figures of all nodes in this process given to f: raft knows one place for them.
-// Names that begin with none of those given are dropped before anything is computed for them, and so are
-// all labels, which are the ids of peers: over the years there may be any number of these.
+// ObserveRaft sends the metrics of all nodes in this process to f, because raft has one global sink. Metrics that start with none of the
+// given names are dropped early. Labels are dropped too: they are peer ids, whose number grows without bound.
 func ObserveRaft(f RaftFigures, names ...string) error {
 	config := metrics.DefaultConfig("")
 	config.EnableHostname, config.EnableRuntimeMetrics, config.FilterDefault = false, false, false

@@ -15,8 +15,8 @@ import (
 const (
 	maxReaders = 4096 // who may wait at a time, so that a node without a lease keeps no endless queue
 	hopeless   = 100 * time.Millisecond
-	// askPause is the least time between two questions that a lease does not answer. Anybody can ask for them, and all
-	// who wait share one.
+	// askPause is the minimum time between two requests to the leader for current or strict reads. Anybody can trigger these, so waiting
+	// callers share one request.
 	askPause = 5 * time.Millisecond
 )
 
@@ -54,8 +54,8 @@ func (n *Node) HasLease() bool {
 	return ok
 }
 
-// readers ask the leader on behalf of callers, when this node's own lease does not do. All who come
-// while a question is under way wait for the next one: it must begin after they came.
+// readers ask the leader on behalf of callers when this node's lease is not enough. Callers that arrive while a request is in flight wait
+// for the next one, because the request must start after they arrive.
 type readers struct {
 	leases *leases
 	ctx    context.Context // ends with the node
@@ -69,7 +69,7 @@ type readers struct {
 type readQueue struct {
 	asking bool
 	next   *batch        // nil: nobody waits
-	slots  chan struct{} // of its own, so that those who want more than others keep nobody out
+	slots  chan struct{} // per queue, so that stricter reads cannot crowd out the others
 }
 
 // batch is callers that wait for one answer.
@@ -114,7 +114,7 @@ func (r *readers) read(ctx context.Context, c lease.Consistency) (lease.Reading,
 	return lease.Reading{}, err
 }
 
-// old is what this node knew when it last knew, and false when it has never known since it was started.
+// old returns a stale reading of the local state. It returns false if there is no known time at which that state was current.
 func (r *readers) old() (lease.Reading, bool) {
 	staleness, known := r.staleness()
 	return lease.Reading{Index: r.leases.fsm.Applied(), Staleness: max(staleness, 1)}, known
@@ -194,7 +194,7 @@ func (r *readers) serve(q *readQueue, how manner) {
 	}
 }
 
-// settle tries until it is settled that this node may answer, or patience is at its end.
+// settle retries until this node may answer, or the timeout expires.
 func (r *readers) settle(how manner) error {
 	ctx, cancel := context.WithTimeout(r.ctx, r.patience()+r.leases.link.allowance())
 	defer cancel()
@@ -263,7 +263,7 @@ func (r *readers) attempt(ctx context.Context, how manner) error {
 	return nil
 }
 
-// errOtherTime is why a node does not answer whose time of day is another one than the leader's.
+// errOtherTime means that this node refuses reads because its wall clock differs from the leader's.
 var errOtherTime = errors.New("the clock of this machine differs from the leader's")
 
 // receive is the leader's side: it answers while it holds its own lease. For a strict question that is
@@ -286,9 +286,8 @@ func (r *readers) receive(ctx context.Context, _ caller, request readRequest) (r
 	return readReply{index, l.leaderDay(l.now())}, nil
 }
 
-// reaffirm returns when a majority of the voters has said that it is in the term that this node leads. Who said so after
-// the question was put had voted for nobody else by then, so nobody else had acknowledged anything. Nothing is written for
-// it: whoever wants to can ask.
+// reaffirm waits until a majority of the voters confirms this leader's term. They had voted for no later leader when the read began, so
+// no other node had acknowledged a change. It writes nothing to the log, because anybody can trigger it.
 func (l *leases) reaffirm(ctx context.Context) error {
 	term := l.term()
 	if !l.grants.Leads(term) {

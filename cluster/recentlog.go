@@ -6,16 +6,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Bounds of what is kept of the log in memory. By the number of entries alone, as raft's own cache counts, the
-// batches of an import would take 128 MiB; and read from the file instead they bring its pages into memory, as many as
-// there are.
+// Limits of the in-memory log cache. Raft's own cache limits only the number of entries, so an import's batches would take 128 MiB.
+// Reading them from the file instead would bring all their pages into memory.
 const (
 	maxRecent   = 512
 	recentBytes = 16 << 20
 )
 
-// recentLog is a log whose latest entries lie in memory too, for those who have not got them and for the state
-// machine.
+// recentLog caches the latest log entries in memory, for replication and for the state machine.
 type recentLog struct {
 	raft.LogStore
 

@@ -28,8 +28,8 @@ func (n *Node) Remove(ctx context.Context, name string) error {
 	return err
 }
 
-// onLeader has the leader do something, on whichever node it is asked for: do here, or what the leader has at the
-// path. It is tried again as long as it is certain that nothing was done.
+// onLeader runs a request on the leader: it calls do if this node leads, and otherwise the leader's route at path. It retries as long as
+// the error proves that nothing was done.
 func onLeader[Request, Reply any](ctx context.Context, n *Node, path string, request Request, do func(context.Context, caller, Request) (Reply, error)) (reply Reply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
@@ -83,7 +83,7 @@ func (a *admission) remove(ctx context.Context, _ caller, request removeRequest)
 	return removeReply{}, nil
 }
 
-// changed is what is told of a change of the members that failed: that nothing was done, or that nobody knows.
+// changed wraps the error of a membership change, to say either that nothing was done or that the outcome is unknown.
 func changed(what string, err error) error {
 	switch {
 	case err == nil:
@@ -106,8 +106,8 @@ func (a *admission) expel(ctx context.Context, id raft.ServerID) error {
 	return err
 }
 
-// spare refuses to remove a voter that the others cannot do without: where most of those who would
-// remain are down, nothing could be changed any more, least of all this.
+// spare refuses to drop a voter unless a majority of the remaining voters answers. Without that majority no change could be committed,
+// not even one that undoes this.
 func (a *admission) spare(ctx context.Context, leaves raft.Server) error {
 	if leaves.Suffrage != raft.Voter {
 		return nil

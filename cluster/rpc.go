@@ -40,13 +40,13 @@ type remoteError string
 func (e remoteError) Error() string { return errRemote.Error() + ": " + string(e) }
 func (remoteError) Unwrap() error   { return errRemote }
 
-// errUnsent is what every unsentError is.
+// errUnsent matches every unsentError.
 var errUnsent = errors.New("the request was not sent")
 
 // unsentError wraps what kept a request from leaving this node. Nothing happened.
 type unsentError struct{ error }
 
-// Unwrap lets both be asked for: that nothing was sent, and why.
+// Unwrap lets errors.Is match both errUnsent and the cause.
 func (e unsentError) Unwrap() []error { return []error{errUnsent, e.error} }
 
 // question and answer wrap the bodies of a call.
@@ -143,7 +143,7 @@ func (s *rpcServer) reply(from caller, path string, body []byte) answer {
 		return answer{Fault: "that node does not support the request, because it runs a different version of Keystone"}
 	}
 	if !r.open && s.identity.members.starting() {
-		return answer{NotLeader: true} // who asks may still take this node for the leader that it was
+		return answer{NotLeader: true} // the caller may still think that this node leads, as it did before the restart
 	}
 	// Asked again at each request, for a connection outlives a removal.
 	if !r.open && !s.identity.isMember(from) {
@@ -168,7 +168,7 @@ func (s *rpcServer) reply(from caller, path string, body []byte) answer {
 	return answer{Fault: err.Error()}
 }
 
-// target is the node that is asked. Without an id whoever answers at the address is right.
+// target is the node to call. If nodeID is empty, any node at the address is accepted.
 type target struct{ address, nodeID string }
 
 // rpcClient asks other nodes.

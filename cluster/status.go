@@ -41,7 +41,7 @@ type NodeStatus struct {
 	Lag                     uint64 // entries behind the member that is farthest
 	HashIndex               uint64
 	Hash                    string   // of its state at HashIndex, in hexadecimal
-	Secrets                 []string // fingerprints of the cluster secrets that it takes, the one that counts first
+	Secrets                 []string // fingerprints of the cluster secrets that it accepts, the current one first
 	Trouble                 string   // what keeps it from its work, such as a full disk; "": nothing
 	OtherSettings           []string // names of settings that its configuration has and the cluster does not
 	LDAPURLs                []string // see Config
@@ -100,7 +100,7 @@ type report struct {
 	Version   string   `cbor:"4,keyasint,omitempty"`
 	Applied   uint64   `cbor:"5,keyasint"`
 	NonVoter  bool     `cbor:"6,keyasint,omitempty"`  // it is not to be given a vote
-	HashIndex uint64   `cbor:"7,keyasint,omitempty"`  // the lower one of both places in the log
+	HashIndex uint64   `cbor:"7,keyasint,omitempty"`  // the lower of the two nodes' applied indexes
 	Hash      []byte   `cbor:"8,keyasint,omitempty"`  // empty when it is forgotten
 	Ready     bool     `cbor:"9,keyasint,omitempty"`  // it leads and has set itself up
 	Now       iam.Time `cbor:"10,keyasint,omitempty"` // its clock
@@ -182,7 +182,7 @@ func (s statusPoller) receive(_ context.Context, _ caller, request reportRequest
 // StateHash is the hash of this node's state as it was after the log entry at index, if that was not long ago.
 func (n *Node) StateHash(index uint64) ([32]byte, bool) { return n.config.FSM.StateHash(index) }
 
-// ask returns a member's report; of this node itself without a detour.
+// ask returns a member's report. This node's own report needs no RPC.
 func (s statusPoller) ask(ctx context.Context, m raft.Server) (report, error) {
 	request := reportRequest{At: s.node.config.FSM.Applied()}
 	if string(m.ID) == s.node.self.nodeID {

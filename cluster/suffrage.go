@@ -10,9 +10,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// Who votes is in the configuration of the log. Who is to be given a vote unasked is a matter of the node: it says
-// in its reports whether it wants one, and keeps what it was told in its place, so that no leader, old or new,
-// gives a vote back that an operator has taken.
+// The Raft configuration says who votes, but each node decides whether it may be promoted automatically. It stores a demotion in
+// cluster.json and includes it in its reports, so that no leader restores a vote that an operator has removed.
 
 // suffrageRequest asks the leader to give a member its vote, or to take it.
 type suffrageRequest struct {
@@ -33,8 +32,8 @@ func (n *Node) Promote(ctx context.Context, name string) error {
 	return err
 }
 
-// Demote takes its vote from the member of that name, which goes on answering like all others, and holding leases.
-// It stays without one, also after it was started anew, until it is promoted.
+// Demote makes the named member a non-voter. It still holds leases and serves requests. It stays a non-voter across restarts, until it is
+// promoted.
 func (n *Node) Demote(ctx context.Context, name string) error {
 	_, err := onLeader(ctx, n, "/suffrage", suffrageRequest{name, false}, n.admission.suffrage)
 	return err
@@ -75,7 +74,7 @@ func (a *admission) suffrage(ctx context.Context, _ caller, request suffrageRequ
 
 func (a *admission) promote(ctx context.Context, s raft.Server) error {
 	if s.Suffrage == raft.Voter {
-		return a.tell(ctx, s, true) // it may have been told otherwise, by a leader that then got no further
+		return a.tell(ctx, s, true) // an interrupted demotion may have told it not to vote
 	}
 	at := a.vote.applied()
 	r, err := a.vote.survey(ctx, s)
@@ -91,7 +90,7 @@ func (a *admission) promote(ctx context.Context, s raft.Server) error {
 	return changed("the node was promoted to voter", a.vote.promote(ctx, s))
 }
 
-// demote tells the node first: with a vote that it does not want it would only be one that votes for now.
+// demote tells the node before changing the configuration. If it is interrupted in between, the node merely remains a voter for now.
 func (a *admission) demote(ctx context.Context, s raft.Server) error {
 	if s.Suffrage != raft.Voter {
 		return a.tell(ctx, s, false)

@@ -13,7 +13,7 @@ import (
 
 const stepDownTimeout = 2 * time.Second
 
-// transferRequest names who is to lead; nobody: any other node that votes.
+// transferRequest names the next leader. An empty name means any other voter.
 type transferRequest struct {
 	Name string `cbor:"1,keyasint,omitempty"`
 }
@@ -30,8 +30,7 @@ func (n *Node) Transfer(ctx context.Context) error {
 	return nil
 }
 
-// yield gives the leadership away where this node must not have it. If that fails it is tried again, by
-// whoever finds the reason.
+// yield transfers the leadership when this node must not lead. After a failure, the check that found the reason tries again.
 func (n *Node) yield(ctx context.Context) { _ = n.Transfer(ctx) }
 
 // StepDown gives the leadership away before this node stops, if it leads and there is another one that votes. It

@@ -14,13 +14,13 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// raftTransport is raft's network over the cluster port. It embeds the concrete transport: behind
-// the interface raft would not see that it knows pre-vote, and would quietly go without.
+// raftTransport carries Raft over the cluster port. It embeds the concrete transport, because the interface would hide its support for
+// pre-vote, and raft would silently disable that.
 type raftTransport struct {
 	heartbeatTransport
 	inbox raftInbox
-	// trouble tells whether this node cannot do the work of a leader. Then it says nothing: raft's main loop may stand
-	// still, and heartbeats, which do not come from there, would keep a leader in office that does nothing.
+	// trouble returns an error if this node cannot work as leader. The transport then sends nothing: raft's main loop may be stuck, and
+	// heartbeats, which bypass that loop, would keep a stalled leader in office.
 	trouble func() error
 	aside   func() error // as trouble, and nil where the others could not go on without this node
 	moved   *whereabouts
@@ -154,8 +154,8 @@ func (n name) String() string { return string(n) }
 
 // members is the membership as raft knows it. It is empty until raft runs and has a configuration.
 type members struct {
-	// resuming says that this node has a configuration on disk, which raft has yet to read. Meanwhile it
-	// knows no member and takes nobody for one, and nobody must take it for an empty node.
+	// resuming means that this node has a configuration on disk. Until raft has read it, the node accepts no peer as a member, and must not
+	// be mistaken for an empty node.
 	resuming bool
 	raft     atomic.Pointer[raft.Raft]
 	moved    whereabouts

@@ -17,8 +17,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// versionGate keeps out of the log what a member could not apply: it would stop there, at that entry, at each start. The
-// word of the members themselves counts, by which they answer for their state, and never gossip.
+// versionGate keeps entries out of the log that some member could not apply, because that member would stop at the entry on every start.
+// It trusts only the members' own reports, never gossip.
 type versionGate struct {
 	members *members
 	fsm     *fsm.FSM
@@ -32,7 +32,7 @@ type versionGate struct {
 	last map[raft.ServerID]memberVersion // what each member has said last
 }
 
-// opening is the version that this node, leading in the term, found all members to know.
+// opening is a command version that all members were found to support while this node led the term.
 type opening struct{ version, term uint64 }
 
 // inUse is the command version that the log may hold.
