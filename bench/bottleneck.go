@@ -22,7 +22,7 @@ const (
 
 const (
 	busyNode = 0.75 // of its processors
-	// slowWrite is a time for a disk or a link, in microseconds, that busy processors alone don't explain.
+	// slowWrite is a disk or network latency, in microseconds, that is too high to be explained by busy processors alone.
 	slowWrite = 10_000
 )
 

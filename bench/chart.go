@@ -14,12 +14,12 @@ type Chart struct {
 	Title      string
 	X, Y       string // what the axes measure, and in which unit
 	LogX, LogY bool   // logarithmic axes, on which nothing at or below zero can be drawn
-	// LabelX and LabelY write what stands at the ticks; nil: the plain number.
+	// LabelX and LabelY format the tick labels. If nil, the plain number is shown.
 	LabelX, LabelY func(float64) string
 	Lines          []Line
 }
 
-// Line is one line of a Chart. A point that is no finite number is left out, and parts the line there.
+// Line is one line of a Chart. A point that is not finite is skipped, and leaves a gap in the line.
 type Line struct {
 	Name   string
 	Points [][2]float64
@@ -30,10 +30,10 @@ const (
 	chartWidth  = 860
 	plotHeight  = 260
 	chartMargin = 24
-	titleBase   = 26 // where the writing of the title stands
+	titleBase   = 26 // baseline of the title
 	legendRow   = 20
 	legendMark  = 26 // the piece of line before a name
-	tickGap     = 8  // between an axis and what stands at its ticks
+	tickGap     = 8  // between an axis and its tick labels
 	glyphWidth  = 7  // a letter or digit is hardly ever wider
 	dotRadius   = 2.5
 )
@@ -52,8 +52,8 @@ const (
 	flat = 1e-9
 )
 
-// chartStyle travels within each drawing, so that one works in a file of its own, too. The names are
-// prefixed because a page takes the style of an inline drawing for its own.
+// chartStyle is embedded in each SVG, so that it also works as a separate file. The class names are prefixed because the styles of an
+// inline SVG apply to the whole page.
 const chartStyle = `
 .kc{color:#1f2328;font:12px system-ui,-apple-system,"Segoe UI",Roboto,"Liberation Sans",sans-serif;font-variant-numeric:tabular-nums}
 .kc text{fill:currentColor}.kc-back{fill:#fff}.kc-title{font-size:15px;font-weight:600}.kc-soft{opacity:.72}
@@ -67,7 +67,7 @@ const chartStyle = `
 .kc-4{color:#56d4dd}.kc-5{color:#f778ba}.kc-6{color:#d9b25f}.kc-7{color:#adbac7}}
 `
 
-// SVG draws the chart. The answer can stand inline in a page and alone in a file.
+// SVG draws the chart. The result can be inlined in a page or saved as a file.
 func (c Chart) SVG() string {
 	var names []string
 	var all [2][]float64
@@ -106,7 +106,7 @@ func (c Chart) SVG() string {
 		at := x.at(t)
 		fmt.Fprintf(&b, `<line class="kc-grid" x1="%.1f" y1="%.1f" x2="%.1f" y2="%.1f"/>`, at, y.from, at, y.to)
 		label := x.label(t)
-		inside := chartWidth - float64(glyphWidth*len([]rune(label)))/2 // as far right as it is not cut off
+		inside := chartWidth - float64(glyphWidth*len([]rune(label)))/2 // the rightmost position at which the label fits
 		fmt.Fprintf(&b, `<text text-anchor="middle" x="%.1f" y="%.1f">%s</text>`, min(at, inside), y.from+18, escape(label))
 	}
 	fmt.Fprintf(&b, `<path class="kc-axis" fill="none" d="M%.1f %.1fV%.1fH%.1f"/>`, x.from, y.to, y.from, x.to)
@@ -150,7 +150,7 @@ func (c Chart) drawable(p [2]float64) bool {
 	return true
 }
 
-// dash tells lines apart for those who see no colours, and lines that share a colour.
+// dash picks a dash pattern, for color-blind readers and for lines that share a color.
 func dash(number int) int { return (number + number/colours) % dashes }
 
 // legend writes the names of the lines below the title, in as many rows as they take.
@@ -182,8 +182,8 @@ type axis struct {
 	label     func(float64) string
 }
 
-// newAxis chooses ends and ticks for some values. An upright axis begins at zero where it is linear, so that
-// heights can be compared, and ends at ticks; along the other one the values take all the room.
+// newAxis chooses the range and ticks for the values. A linear vertical axis includes zero, so that heights can be compared, and ends on
+// ticks. On a linear horizontal axis, the values span the full width.
 func newAxis(values []float64, log, upright bool, label func(float64) string) axis {
 	a := axis{log: log, label: label}
 	if label == nil {
@@ -243,7 +243,7 @@ func (a *axis) logarithmic(upright bool) {
 	}
 }
 
-// roundStep is the step of 1, 2 or 5 times a power of ten that parts a range into about as many as wanted.
+// roundStep returns a step of 1, 2 or 5 times a power of ten that divides the range into at most aboutTicks intervals.
 func roundStep(wide float64) float64 {
 	power := math.Pow10(int(math.Floor(math.Log10(wide / aboutTicks))))
 	for _, n := range []float64{1, 2, 5} {
@@ -254,7 +254,7 @@ func roundStep(wide float64) float64 {
 	return 10 * power
 }
 
-// ticksBetween counts in whole steps: adding them up would add up the errors of rounding, too.
+// ticksBetween multiplies the step, because repeated addition would accumulate rounding errors.
 func ticksBetween(low, high, step float64) (ticks []float64) {
 	first, last := math.Ceil(low/step-flat), math.Floor(high/step+flat)
 	for i := range int(last-first) + 1 {

@@ -7,18 +7,17 @@ import (
 	"time"
 )
 
-// The verdicts about a Figure: of the second report, judged by the first.
+// The verdicts of a Figure. They describe the second report relative to the first.
 const (
 	Faster = "faster"
 	Slower = "slower"
-	// Same is said where the ranges of the rounds overlap: then the rounds of one report differ as much
-	// among themselves as from those of the other.
+	// Same means that the ranges of the two reports' rounds overlap, so the difference is within the noise.
 	Same = "the same within the spread"
 	// NotMeasured is said where one of the reports has no such figure, as when nothing was answered.
 	NotMeasured = "not measured"
 )
 
-// manyErrors is the share of requests above which the rest is no fair sample: errors are quick to give.
+// manyErrors is the error rate above which a comparison is unfair, because a server can return errors quickly.
 const manyErrors = 0.01
 
 // Comparison holds two reports side by side.
@@ -85,7 +84,7 @@ func compareFigures(a, b Spread, moreIsFaster bool) Figure {
 	}
 	switch {
 	case !moreIsFaster && (a.Most == 0 || b.Most == 0):
-		f.Verdict = NotMeasured // a latency is never zero, and nothing is not faster than something
+		f.Verdict = NotMeasured // a latency of zero means that there is no data
 	case a.Least <= b.Most && b.Least <= a.Most:
 	case (b.Least > a.Most) == moreIsFaster:
 		f.Verdict = Faster
@@ -95,8 +94,7 @@ func compareFigures(a, b Spread, moreIsFaster bool) Figure {
 	return f
 }
 
-// latency returns a latency of one operation over the rounds in which it has one at all. Over would take
-// the others for rounds of no latency.
+// latency returns an operation's latency over the rounds that measured one. Over would count the other rounds as zero.
 func (r *Report) latency(operation string, figure func(Latency) int64) Spread {
 	var figures []float64
 	for _, round := range r.Rounds {
@@ -109,7 +107,7 @@ func (r *Report) latency(operation string, figure func(Latency) int64) Spread {
 	return SpreadOf(figures)
 }
 
-// differences says what was not equal for both.
+// differences returns a warning for each condition that differed between the two runs.
 func differences(a, b *Report) (warnings []string) {
 	mix := func(m Mix) string {
 		if len(m) == 0 {
@@ -151,7 +149,7 @@ func differences(a, b *Report) (warnings []string) {
 	return warnings
 }
 
-// troubles says what makes one of the reports a poor measure, whatever the other is.
+// troubles returns a warning for each problem that makes a report unreliable by itself.
 func troubles(a, b *Report) (warnings []string) {
 	for i, r := range []*Report{a, b} {
 		var good, bad uint64

@@ -19,7 +19,7 @@ import (
 // answerTimeout is how long a request may take before it counts as an error.
 const answerTimeout = 10 * time.Second
 
-// longestIdle is how long an unused connection is trusted. A node closes it after two minutes, which is no error of the node.
+// longestIdle is how long an idle connection may be reused. A node closes it after two minutes, which must not count as an error.
 const longestIdle = time.Minute
 
 // request is one HTTP request, whichever node it goes to.
@@ -30,8 +30,8 @@ type request struct {
 	token         string // follows the body, or the authorization if there is no body
 }
 
-// appendTo writes the request as it goes over the wire. It is done by hand because the bench shares its
-// machine with what it measures, mostly: every microsecond here would be missing there.
+// appendTo appends the request in wire format. It is written by hand for speed, because the load generator usually competes with the server
+// for the same processors.
 func (r *request) appendTo(b []byte, to *node) []byte {
 	b = append(append(append(b, r.method...), ' '), r.path...)
 	b = append(append(append(b, " HTTP/1.1\r\nHost: "...), to.host...), to.headers...)
@@ -56,7 +56,7 @@ type node struct {
 	url     string
 	address string // host:port
 	host    string // as in the Host header
-	headers string // more of them, each after a line break
+	headers string // extra headers, each preceded by CRLF
 	secure  *tls.Config
 }
 
@@ -119,15 +119,14 @@ func (c *conn) do(ctx context.Context, r *request) (status int, body []byte, err
 	return status, body, nil
 }
 
-// readBuffer holds the answers that are usual here, heads included.
+// readBuffer is large enough for a typical response, including its headers.
 const readBuffer = 8 << 10
 
 // maxBody bounds an answer.
 const maxBody = 1 << 20
 
-// receive reads an answer. Of the head it looks for what it needs and passes over the rest: the library makes a
-// list of all headers, which took a fifth of this program's time. An answer in another form than the
-// usual one it leaves to the library.
+// receive reads a response. It parses only the headers that it needs, because fasthttp's parsing of all headers costs a fifth of the load
+// generator's time. Unusual responses are left to fasthttp.
 func (c *conn) receive() (status int, body []byte, err error) {
 	head, err := c.head()
 	if err != nil {
@@ -147,11 +146,11 @@ func (c *conn) receive() (status int, body []byte, err error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	_, err = c.read.Discard(len(all)) // which leaves the bytes where they are until the next answer
+	_, err = c.read.Discard(len(all)) // the bytes stay valid until the next read
 	return status, all[len(head):], err
 }
 
-// head returns everything up to the empty line, which stays in the reader.
+// head returns the status line and the headers without consuming them.
 func (c *conn) head() ([]byte, error) {
 	for n := 1; ; n = c.read.Buffered() + 1 {
 		if _, err := c.read.Peek(n); err != nil {
@@ -164,8 +163,8 @@ func (c *conn) head() ([]byte, error) {
 	}
 }
 
-// readHead finds the status and the length of the body of HTTP/1.1. It is not plain when the length is not
-// given, or the connection ends with the answer.
+// readHead parses the status and body length of an HTTP/1.1 response. plain is false if the response needs the full parser, for example
+// because it has no Content-Length or may close the connection.
 func readHead(head []byte) (status, length int, plain bool) {
 	if len(head) < len("HTTP/1.1 200") || !bytes.HasPrefix(head, []byte("HTTP/1.1 ")) {
 		return 0, 0, false
@@ -210,7 +209,7 @@ func (c *conn) dial(ctx context.Context) (err error) {
 	return nil
 }
 
-// leave gives this node up for the next one.
+// leave closes the connection and switches to the next node.
 func (c *conn) leave() {
 	c.close()
 	c.at = (c.at + 1) % len(c.nodes)
@@ -223,7 +222,7 @@ func (c *conn) close() {
 	}
 }
 
-// kindOf names an error of the network in a few words, without addresses, so that alike errors count as one.
+// kindOf classifies a network error. It omits addresses, so that similar errors are counted together.
 func kindOf(err error) string {
 	var timeout net.Error
 	var op *net.OpError

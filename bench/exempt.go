@@ -12,7 +12,7 @@ import (
 // preparation is how long an exemption lasts beyond the load, for making and removing the fixtures.
 const preparation = time.Hour
 
-// exempt has the rate limits lifted for what the run makes from now on. That ends when the fixtures are removed.
+// exempt lifts the rate limits for the accounts that the run creates from now on, until the fixtures are removed.
 func (s *fixtures) exempt(ctx context.Context) error {
 	if err := s.needAdmin(); err != nil {
 		return err

@@ -20,13 +20,13 @@ import (
 	"github.com/keystone-auth/keystone/client"
 )
 
-// hands is how many things are made at a time, and fewHands of those that a password is hashed for.
+// hands is the number of goroutines that create test data. fewHands is used when each item needs a password hash.
 const (
 	hands    = 16
 	fewHands = 4
 )
 
-// fixtures is where a scenario is prepared: what it may use, and what has to be taken away afterwards.
+// fixtures creates a scenario's test data, and tracks it for removal after the run.
 type fixtures struct {
 	site    Target
 	nodes   []node
@@ -69,7 +69,7 @@ func (s *fixtures) name(of string) string {
 // program is a client with its secret.
 type program struct{ id, secret string }
 
-// basic is the Authorization header with which it proves itself (RFC 6749 §2.3.1).
+// basic returns the client's HTTP Basic Authorization header (RFC 6749 §2.3.1).
 func (p program) basic() string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(url.QueryEscape(p.id)+":"+url.QueryEscape(p.secret)))
 }
@@ -89,7 +89,7 @@ func (s *fixtures) createClient(ctx context.Context, r api.CreateClientRequest) 
 	return program{made.ClientID, made.ClientSecret}, nil
 }
 
-// program returns a client whose tokens live for so many seconds, or the one that is there.
+// program creates a client with the given token lifetime. Without administrator access, it returns the target's existing client.
 func (s *fixtures) program(ctx context.Context, seconds int64) (program, error) {
 	if s.site.Admin == nil {
 		return program{s.site.ClientID, s.site.ClientSecret}, nil
@@ -104,7 +104,7 @@ func (s *fixtures) program(ctx context.Context, seconds int64) (program, error) 
 	return p, s.known(ctx, p)
 }
 
-// Callback is where an application that the bench makes gets its codes. Nobody listens there.
+// Callback is the redirect URI of the test applications. Nothing listens there.
 const Callback = "http://127.0.0.1/callback"
 
 // application returns a client that people sign in for.
@@ -121,7 +121,7 @@ func (s *fixtures) application(ctx context.Context) (program, error) {
 	return p, s.known(ctx, p)
 }
 
-// known returns when every node knows a client that was made a moment ago on one of them.
+// known waits until every node accepts a newly created client.
 func (s *fixtures) known(ctx context.Context, p program) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -131,7 +131,7 @@ func (s *fixtures) known(ctx context.Context, p program) error {
 		var cause error // of the first attempt: the last one may only have run out of time
 		for {
 			status, body, err := c.do(ctx, s.grant(p))
-			if err == nil && (status == 200 || status == 429) { // a limit is for the load to meet
+			if err == nil && (status == 200 || status == 429) { // rate limiting is reported by the run itself
 				break
 			}
 			cause = cmp.Or(cause, err, errors.New(refusal(status, body)))
@@ -145,12 +145,12 @@ func (s *fixtures) known(ctx context.Context, p program) error {
 	return nil
 }
 
-// grant asks for one token of a client.
+// grant builds a client credentials request.
 func (s *fixtures) grant(p program) *request {
 	return &request{method: "POST", path: s.paths.service, authorization: p.basic(), body: "grant_type=client_credentials"}
 }
 
-// token asks the token endpoint for one.
+// token gets an access token from the token endpoint.
 func (s *fixtures) token(ctx context.Context, c *conn, p program) (string, error) {
 	status, body, err := c.do(ctx, s.grant(p))
 	if err != nil {
@@ -163,8 +163,7 @@ func (s *fixtures) token(ctx context.Context, c *conn, p program) (string, error
 	return a.AccessToken, nil
 }
 
-// tokens issues tokens of a client. On a Keystone that is done over the administrator's way in, which on the
-// operator's socket has no rate limit.
+// tokens issues tokens to a client. It prefers the administrator's connection, because the operator's socket has no rate limit.
 func (s *fixtures) tokens(ctx context.Context, p program, count int) ([]string, error) {
 	s.options.Say(fmt.Sprintf("issuing %d tokens", count))
 	issue := func(ctx context.Context, c *conn) (string, error) {
@@ -185,8 +184,8 @@ func (s *fixtures) tokens(ctx context.Context, p program, count int) ([]string, 
 	return made, nil
 }
 
-// Issue returns the site with tokens that several runs can ask about: to issue a million of them takes minutes. The nodes have been
-// asked about each of them once. The caller has to remove them.
+// Issue returns the target with tokens that several runs can share, because issuing a million takes minutes. Each token has already been
+// introspected once. The caller must call remove.
 func Issue(ctx context.Context, site Target, count int) (stocked Target, remove func(context.Context) error, err error) {
 	s := &fixtures{site: site, options: Options{Say: func(string) {}}}
 	if s.nodes, s.paths, err = site.resolve(); err != nil {
@@ -213,7 +212,7 @@ func Issue(ctx context.Context, site Target, count int) (stocked Target, remove 
 	return site, s.removeAll, nil
 }
 
-// each does something so many times, with many hands.
+// each calls do for 0 to count-1 on up to hands goroutines, each with its own connection.
 func (s *fixtures) each(ctx context.Context, count, hands int, do func(ctx context.Context, i int, c *conn) error) error {
 	var next atomic.Int64
 	g, ctx := errgroup.WithContext(ctx)
@@ -235,13 +234,13 @@ func (s *fixtures) each(ctx context.Context, count, hands int, do func(ctx conte
 	return g.Wait()
 }
 
-// newPassword makes the one of all users of a run. They hold no right and are removed with it.
+// newPassword generates the password that the test users share. They have no privileges, and are removed after the run.
 func newPassword() string { return "Bench-7-" + rand.Text() }
 
 // person is a user that the bench made.
 type person struct{ username, password string }
 
-// people makes users, unless the site names some.
+// people creates test users, unless the target lists existing users.
 func (s *fixtures) people(ctx context.Context, count int) (named []person, _ error) {
 	for _, name := range s.site.Usernames {
 		named = append(named, person{name, s.site.Password})
@@ -318,7 +317,7 @@ func (s *fixtures) needAdmin() error {
 		"Pass a node's data folder to --data, or set KEYSTONE_TOKEN to an administrator's token")
 }
 
-// sessions logs people in, one session after the other, and returns the answers.
+// sessions logs in count times, cycling through the users, and returns the token responses.
 func (s *fixtures) sessions(ctx context.Context, people []person, count int) ([]api.TokenResponse, error) {
 	s.options.Say(fmt.Sprintf("logging in %d times", count))
 	made := make([]api.TokenResponse, count)
@@ -333,7 +332,7 @@ func (s *fixtures) sessions(ctx context.Context, people []person, count int) ([]
 	return made, nil
 }
 
-// revoke takes a token back for good: when it returns, no node may call the token active.
+// revoke revokes a token. Once it succeeds, no node may report the token as active.
 func (s *fixtures) revoke(ctx context.Context, c *conn, p program, token string) error {
 	status, body, err := c.do(ctx, &request{method: "POST", path: s.paths.revoke, authorization: p.basic(), body: "token=" + url.QueryEscape(token)})
 	if err != nil {
@@ -345,7 +344,7 @@ func (s *fixtures) revoke(ctx context.Context, c *conn, p program, token string)
 	return nil
 }
 
-// refusal names an answer that is not the wanted one: its status, and its code where it has one.
+// refusal describes an unexpected response by its status and its error code, if any.
 func refusal(status int, body []byte) string {
 	var p struct {
 		Code string `json:"error"`

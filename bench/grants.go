@@ -63,7 +63,7 @@ func (s *fixtures) logins(people []person) []request {
 	return requests
 }
 
-// clientOfPeople ends a form with the client that the site's own people sign in to.
+// clientOfPeople returns the client credentials to append to a form, if the target lists existing users.
 func (s *fixtures) clientOfPeople() string {
 	if s.site.Usernames == nil {
 		return ""
@@ -83,8 +83,8 @@ func prepareServiceToken(ctx context.Context, s *fixtures) (*load, error) {
 	return &load{operations: []string{"service-token"}, step: func(w *worker) { w.call(0, r, ok) }}, nil
 }
 
-// AuthorizationRequest is one as libraries make it, for an application whose redirect URI is Callback. The parameter moved lets a
-// node answer by whatever name it was asked: it would else send the browser to that of the site.
+// AuthorizationRequest builds a typical authorization request with Callback as the redirect URI. The "moved" parameter makes a node answer
+// under any host name, instead of redirecting to the public URL.
 func AuthorizationRequest(clientID, challenge string) url.Values {
 	return url.Values{
 		"client_id": {clientID}, "redirect_uri": {Callback}, "response_type": {"code"}, "scope": {"openid profile email"},
@@ -98,7 +98,7 @@ func prepareAuthorize(ctx context.Context, s *fixtures) (*load, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &request{method: "GET", path: "/oauth2/authorize?" + AuthorizationRequest(p.id, "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM").Encode()} // that of RFC 7636
+	r := &request{method: "GET", path: "/oauth2/authorize?" + AuthorizationRequest(p.id, "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM").Encode()} // the example in RFC 7636
 	return &load{operations: []string{"authorize"}, step: func(w *worker) { w.call(0, r, sendsOn) }}, nil
 }
 
@@ -110,11 +110,11 @@ func sendsOn(status int, body []byte) (outcome, string) {
 	return failed, refusal(status, body)
 }
 
-// chain is the refresh tokens of one session, each of which is good once.
+// chain holds a session's current refresh token. Each token can be used once.
 type chain struct{ refresh string }
 
-// next exchanges the token for the following one, and keeps that. Where the answer was lost it asks again
-// with the old one, as a client would: the server knows a retry. It returns the new access token, or "".
+// next rotates the refresh token and returns the new access token, or "". If the response is lost, the next call reuses the old token, as a
+// real client would. The server recognizes that as a retry.
 func (c *chain) next(s *fixtures, w *worker, operation int) string {
 	body, good := w.call(operation, &request{method: "POST", path: s.paths.refresh, body: "refresh_token=" + url.QueryEscape(c.refresh) + s.clientOfPeople()}, ok)
 	var a api.TokenResponse
@@ -124,7 +124,7 @@ func (c *chain) next(s *fixtures, w *worker, operation int) string {
 	return a.AccessToken
 }
 
-// sessionEach opens a session for each connection, of users who do nothing else: their hundredth session would end the oldest.
+// sessionEach opens a session for each connection. It uses dedicated users, because a user's hundredth session would end the oldest.
 func (s *fixtures) sessionEach(ctx context.Context) ([]api.TokenResponse, error) {
 	people, err := s.people(ctx, max(s.users(), (s.plan.Connections+49)/50))
 	if err != nil {
@@ -162,8 +162,8 @@ func prepareRefresh(ctx context.Context, s *fixtures) (*load, error) {
 	return &load{operations: []string{"refresh"}, step: func(w *worker) { chains[w.number].next(s, w, 0) }}, nil
 }
 
-// issueAndRevoke takes a token through its life. Once the revocation is answered, no node may call it
-// active, so the last question goes to another one.
+// issueAndRevoke issues, revokes and introspects a token. The introspection goes to another node, because no node may report the token as
+// active once the revocation is confirmed.
 func (s *fixtures) issueAndRevoke(w *worker, p program, issue, revoke, ask int) {
 	body, good := w.call(issue, s.grant(p), ok)
 	var a api.TokenResponse

@@ -14,7 +14,7 @@ import (
 //go:embed report.css
 var reportStyle string
 
-// page is what the report shows: texts alone, so that write decides about nothing but places.
+// page holds the report's content as formatted text, so that write only handles layout.
 type page struct {
 	*Report
 	When       string
@@ -40,7 +40,7 @@ type operationRow struct {
 	Name                  string
 	Figures               []cell
 	Errors, Unsent, Wrong string
-	Bad, Never            bool // there were errors or unsent requests; wrong answers
+	Bad, Never            bool // Bad: errors or unsent requests. Never: wrong answers.
 }
 
 type kindRow struct{ Operation, Kind, Count string }
@@ -71,7 +71,7 @@ func (r *Report) HTML() ([]byte, error) {
 	return []byte(p.write()), nil
 }
 
-// sentence says in one how the scenario was run.
+// sentence describes how the scenario was run.
 func (p Plan) sentence() string {
 	how := fmt.Sprintf("Closed loop: %s. Each connection sends its next request as soon as it gets a response", plural(p.Connections, "connection"))
 	if p.Rate > 0 {
@@ -85,7 +85,7 @@ func (p Plan) sentence() string {
 	return fmt.Sprintf("%s. %s. The test measured %s, with %s per round.", how, warmup, plural(p.Rounds, "round"), length(p.Duration))
 }
 
-// facts are the circumstances that are known.
+// facts lists the known conditions of the run.
 func (r *Report) facts() (facts []fact) {
 	add := func(name string, known bool, value string) {
 		if known {
@@ -182,8 +182,8 @@ func (r *Report) share(of func(Round) float64) cell {
 	return cellOf(SpreadOf(shares), percent)
 }
 
-// Charts are the figures of the report, for its page and for documents. What was not measured has none,
-// and without errors there is no chart of errors.
+// Charts returns the report's charts, for the HTML page and the docs. It omits charts without data, and the error chart if there were no
+// errors.
 func (r *Report) Charts() (charts []Chart) {
 	if lines := r.percentiles(); len(lines) > 0 {
 		charts = append(charts, Chart{
@@ -234,8 +234,8 @@ func (r *Report) overTime(name string, figure func(Second) float64) Line {
 	return l
 }
 
-// percentiles are the latencies of each operation by 1/(1-p), the median over the rounds. On a logarithmic
-// axis that gives each further nine the same room. The greatest latency would lie at infinity.
+// percentiles plots each operation's latency (the median of the rounds) against 1/(1-p). On a logarithmic axis, this spaces p90, p99 and
+// p99.9 evenly. The maximum is omitted, because it would be at infinity.
 func (r *Report) percentiles() (lines []Line) {
 	for _, name := range r.Names() {
 		var curves [][]Point
@@ -270,7 +270,7 @@ func (r *Report) percentiles() (lines []Line) {
 	return lines
 }
 
-// latencyAt reads a curve at a percentile, which need not be one of its own: each round has others.
+// latencyAt returns the latency of the first point at or above the percentile, because each round's curve has different points.
 func latencyAt(curve []Point, percentile float64) int64 {
 	for _, p := range curve {
 		if p.Percentile >= percentile {
@@ -303,7 +303,7 @@ func Microseconds(us float64) string {
 	}
 }
 
-// perSecond writes whole requests where there are enough of them.
+// perSecond formats a rate, without decimals from 100 up.
 func perSecond(v float64) string {
 	if v >= 100 {
 		return number(math.Round(v))
@@ -313,7 +313,7 @@ func perSecond(v float64) string {
 
 func percent(share float64) string { return number(threeDigits(100*share)) + " %" }
 
-// threeDigits is what can be said of a measurement at most.
+// threeDigits rounds to three significant digits, because no measurement is more precise.
 func threeDigits(v float64) float64 {
 	rounded, err := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 3, 64), 64)
 	if err != nil {

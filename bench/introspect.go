@@ -16,15 +16,15 @@ import (
 const (
 	revokeEvery     = 100 * time.Millisecond // while an introspection load runs, another token is revoked
 	tokenSeconds    = 24 * 60 * 60           // so that no token ends before the bench does
-	shortestSeconds = 60                     // that Keystone gives to a token
-	maxFirst        = 100                    // tokens revoked before the load begins, for the share of them
+	shortestSeconds = 60                     // the shortest token lifetime that Keystone allows
+	maxFirst        = 100                    // tokens revoked before the load begins, for MixRevoked
 )
 
-// asked is the tokens that are asked about.
+// asked holds the prepared introspection requests, by kind of token.
 type asked struct {
-	by                      program // to which they were issued, and which asks
+	by                      program // the client that owns and introspects the tokens
 	valid, expired, garbage []request
-	// doomed are revoked one after the other while the load runs; those before revoked are.
+	// doomed tokens are revoked one by one during the run. doomed[:revoked] are already revoked.
 	doomed  []request
 	tokens  []string // of doomed
 	revoked atomic.Int64
@@ -43,7 +43,7 @@ func (s *fixtures) aboutAll(authorization string, tokens []string) []request {
 	return all
 }
 
-// Answers about tokens, whatever spaces a server writes.
+// isActive reports whether an introspection response says active, with or without a space after the colon.
 func isActive(body []byte) bool {
 	return bytes.Contains(body, []byte(`"active":true`)) || bytes.Contains(body, []byte(`"active": true`))
 }
@@ -59,7 +59,7 @@ func saysActive(status int, body []byte) (outcome, string) {
 	return answered, ""
 }
 
-// saysInactive judges an answer about a token that is dead, of which nothing but that may be said.
+// saysInactive checks that the response reports an invalid token as inactive.
 func saysInactive(status int, body []byte) (outcome, string) {
 	switch {
 	case status != 200:
@@ -103,7 +103,7 @@ func prepareIntrospect(ctx context.Context, s *fixtures) (*load, error) {
 	}, nil
 }
 
-// prepareIntrospectBatch asks about as many tokens in a request as Keystone takes.
+// prepareIntrospectBatch introspects batches of the maximum size.
 func prepareIntrospectBatch(ctx context.Context, s *fixtures) (*load, error) {
 	p, err := s.program(ctx, tokenSeconds)
 	if err != nil {
@@ -179,7 +179,7 @@ func (s *fixtures) asked(ctx context.Context) (*asked, error) {
 	return a, nil
 }
 
-// shortLived issues the tokens that are to be expired, and tells when they are.
+// shortLived issues the tokens for MixExpired, and returns the time by which they will have expired.
 func (s *fixtures) shortLived(ctx context.Context) (ready time.Time, tokens []string, err error) {
 	if s.plan.Mix[MixExpired] == 0 {
 		return time.Time{}, nil, nil
@@ -195,8 +195,7 @@ func (s *fixtures) shortLived(ctx context.Context) (ready time.Time, tokens []st
 	return time.Now().Add((shortestSeconds + 1) * time.Second), tokens, err
 }
 
-// garbage makes tokens that nobody issued: every other one is a real one with another signature, which
-// costs a server the most, and the rest are noise.
+// garbage makes invalid tokens. Half are real tokens with a wrong signature, which cost a server the most. The rest are noise.
 func garbage(tokens []string) []string {
 	made := make([]string, min(len(tokens), 1000))
 	for i := range made {
@@ -212,7 +211,7 @@ func garbage(tokens []string) []string {
 	return made
 }
 
-// rot replaces letters by others, which keeps the alphabet of base64.
+// rot applies ROT13, which stays within the base64 alphabet.
 func rot(s string) string {
 	return strings.Map(func(c rune) rune {
 		switch {
@@ -243,8 +242,7 @@ func (s *fixtures) revokeFirst(ctx context.Context, a *asked) error {
 	return nil
 }
 
-// revokeSlowly revokes more tokens while the load runs. From the moment at which a revocation is confirmed
-// the token is among those that must be inactive, on whichever node.
+// revokeSlowly revokes more tokens during the run. Once a revocation is confirmed, every node must report the token as inactive.
 func (s *fixtures) revokeSlowly(ctx context.Context, a *asked) {
 	if a.doomed == nil {
 		return

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Mix says which share of requests is about tokens of which kind, in any unit.
+// Mix maps each kind of token to its relative share of the requests.
 type Mix map[string]int
 
 // The kinds of tokens in a Mix.

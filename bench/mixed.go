@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// day is how often things happen, of a thousand. It is what a service with some ten API calls for each
-// login and token asks for: nearly everything is a question about a token.
+// day gives each operation's share of 1,000 requests. It models a service with about ten API calls per login and token, so nearly all
+// requests are token checks.
 var day = []struct {
 	operation string
 	share     int
@@ -16,7 +16,7 @@ var day = []struct {
 	{"introspect", 850}, {"verify", 80}, {"service-token", 40}, {"refresh", 20}, {"login", 5}, {"revoke", 5},
 }
 
-// The operations of a day, as they are counted. A revocation takes a token through its life.
+// Indexes into dayOperations. A revocation issues, revokes and then introspects a token.
 const (
 	dayIntrospect = iota
 	dayVerify
@@ -110,7 +110,7 @@ func prepareFailover(ctx context.Context, s *fixtures) (*load, error) {
 	}, nil
 }
 
-// killOnce ends a node, or has it ended, after a third of the first round.
+// killOnce calls Options.Kill a third of the way through the first round.
 func (s *fixtures) killOnce(ctx context.Context) {
 	if s.options.Kill == nil {
 		return

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// markup is HTML in the making. It is written by hand because html/template would make the program, which
-// a node is too, a quarter larger: the linker must then keep every method of every type.
+// markup builds HTML. It avoids html/template, which forces the linker to keep every method of every type and would make the keystone
+// binary a quarter larger.
 type markup struct{ strings.Builder }
 
-// put writes markup as it is, and in the place of each %s a text, in which nothing has a meaning.
+// put writes format as raw HTML, replacing each %s with an escaped text.
 func (m *markup) put(format string, texts ...string) {
 	escaped := make([]any, len(texts))
 	for i, text := range texts {

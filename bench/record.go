@@ -24,12 +24,12 @@ const (
 	failed           // not answered, or answered with an error
 	refused          // an error that comes from a rule, and not from overload
 	unsent           // it was due and could not be sent in time
-	wrong            // answered with what must never be said
+	wrong            // answered incorrectly, such as "active" for a revoked token
 	late             // answered after the end of the round
 	outcomeCount
 )
 
-// recording holds what a few workers saw since it was last taken. It has its own lock, which those few share.
+// recording holds the results of a few workers since the last collection. Only those workers share its lock.
 type recording struct {
 	mu    sync.Mutex
 	all   []*counts // by operation, of the whole round
@@ -47,7 +47,7 @@ func newCounts() *counts {
 	return &counts{latency: hdrhistogram.New(1, longestMicroseconds, digits), kinds: map[string]uint64{}}
 }
 
-// add counts one request. What was not answered has no latency, but what was never sent has: it waited.
+// add counts one request. Failed and refused requests record no latency. Unsent requests record the time that they waited.
 func (c *counts) add(o outcome, took time.Duration, kind string) {
 	c.outcomes[o]++
 	if o == failed || o == refused || o == wrong {
@@ -109,7 +109,7 @@ func (g *gap) take(at time.Duration) time.Duration {
 	return time.Duration(g.longest.Swap(0))
 }
 
-// recorder are those of all workers.
+// recorder holds the recordings of all workers.
 type recorder struct {
 	all    []*recording
 	gaps   []gap // by operation
@@ -117,7 +117,7 @@ type recorder struct {
 	window time.Duration // the length of the round
 }
 
-// maxTapes is more than processors that could write at once, and few enough to merge every second.
+// maxTapes limits the number of recordings: enough to avoid lock contention, and few enough to merge every second.
 const maxTapes = 16
 
 func newRecorder(workers, operations int) *recorder {
@@ -140,7 +140,7 @@ func (t *recorder) add(worker, operation int, o outcome, took time.Duration, kin
 	t.all[worker%len(t.all)].add(operation, o, took, kind)
 }
 
-// second takes what happened since it was called last.
+// second returns and resets the counts since the previous call.
 func (t *recorder) second(at int) Second {
 	sum := newCounts()
 	for _, one := range t.all {
@@ -155,7 +155,7 @@ func (t *recorder) second(at int) Second {
 	}
 }
 
-// operations takes the whole of what was seen.
+// operations returns and resets the results of the whole round.
 func (t *recorder) operations(names []string, round time.Duration) (all []Operation) {
 	for i, name := range names {
 		sum := newCounts()

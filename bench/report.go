@@ -42,11 +42,11 @@ type Plan struct {
 	Tokens      int           `json:"tokens,omitempty"` // distinct ones
 	Users       int           `json:"users,omitempty"`
 	Mix         Mix           `json:"mix,omitempty"`    // of tokens, for introspection
-	Bearer      bool          `json:"bearer,omitempty"` // who introspects proves itself by a bearer token, else by HTTP Basic
+	Bearer      bool          `json:"bearer,omitempty"` // introspection authenticates with a bearer token instead of HTTP Basic
 	Seed        uint64        `json:"seed"`
 	// Exempt has the rate limits lifted for the accounts of the run.
 	Exempt bool `json:"exempt,omitempty"`
-	// P99 asks for a search: the rounds are run at the highest rate that keeps it, which is at most Rate if that is set.
+	// P99, if set, runs the rounds at the highest rate that meets this p99 latency. Rate, if set, is the upper bound of the search.
 	P99 time.Duration `json:"p99_ns,omitempty"`
 	// RampUp raises the load in steps before the warm-up.
 	RampUp bool `json:"ramp_up,omitempty"`
@@ -128,7 +128,7 @@ type Spread struct {
 	Most   float64 `json:"most"`
 }
 
-// SpreadOf orders the figures of some rounds; none gives zeros.
+// SpreadOf returns the median, minimum and maximum of the figures, or zeros if there are none.
 func SpreadOf(figures []float64) Spread {
 	if len(figures) == 0 {
 		return Spread{}

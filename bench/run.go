@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// lateTimeout is how long after its end an open loop still sends what was due before.
+// lateTimeout is how long an open loop keeps sending overdue requests after the round ends.
 const lateTimeout = 5 * time.Second
 
-// Moment is how a run is going, once a second.
+// Moment is a progress update, sent once per second.
 type Moment struct {
 	Round  int // 0: it warms up
 	Rounds int
@@ -28,7 +28,7 @@ type load struct {
 	notes  []string
 }
 
-// worker is one connection and who uses it.
+// worker is one simulated client.
 type worker struct {
 	number   int
 	ctx      context.Context
@@ -61,7 +61,7 @@ func (w *worker) callBy(c *conn, operation int, r *request, judge check) (body [
 	status, body, err := c.do(w.ctx, r)
 	took := time.Since(start)
 	if err != nil {
-		if w.ctx.Err() == nil { // else it was broken off by whoever ended the run
+		if w.ctx.Err() == nil { // otherwise the run was canceled
 			w.recorder.add(w.number, operation, failed, took, kindOf(err))
 			w.pause()
 		}
@@ -81,7 +81,7 @@ func (w *worker) callBy(c *conn, operation int, r *request, judge check) (body [
 	return body, o == answered
 }
 
-// pause keeps a loop of errors from filling the machine: a client that is refused waits a little, too.
+// pause backs off briefly, as a real client would, so that a loop of errors does not saturate the machine.
 func (w *worker) pause() {
 	select {
 	case <-time.After(time.Duration(1+w.random.IntN(10)) * time.Millisecond):
@@ -176,7 +176,7 @@ func (p *phase) run(ctx context.Context, duration time.Duration, progress func(S
 			break
 		}
 		s := p.recorder.second(at)
-		if until <= duration || at == 0 { // the rest of a second at the end would look like a slump
+		if until <= duration || at == 0 { // a partial last second would look like a drop in throughput
 			r.Series = append(r.Series, s)
 		}
 		progress(s)
@@ -188,7 +188,7 @@ func (p *phase) run(ctx context.Context, duration time.Duration, progress func(S
 	return r
 }
 
-// closed asks again as soon as it is answered.
+// closed runs a closed loop: it sends the next request as soon as the previous one is answered.
 func (p *phase) closed(ctx context.Context, w *worker, end time.Time) {
 	for ctx.Err() == nil && time.Now().Before(end) {
 		p.load.step(w)
@@ -207,9 +207,8 @@ func sleepUntil(ctx context.Context, at time.Time) bool {
 	}
 }
 
-// open takes the next arrival of those that are fixed in advance, and waits for its time. Where all
-// connections are late, the requests are still sent, and their latency counts from when they were due:
-// otherwise the worst moments of a server would be those with the fewest measurements.
+// open runs an open loop: it claims the next scheduled request and waits until it is due. Overdue requests are still sent, and their
+// latency counts from when they were due. Otherwise the server's worst moments would have the fewest samples.
 func (p *phase) open(ctx context.Context, w *worker, arrivals *atomic.Int64, start, end time.Time) {
 	apart := float64(time.Second) / p.plan.Rate
 	for ctx.Err() == nil {

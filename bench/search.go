@@ -8,7 +8,7 @@ import (
 
 const (
 	maxTrials = 14
-	// searchPrecision is how near the rates that held and that did not have to come, as a share.
+	// searchPrecision is the relative gap between a passing and a failing rate at which the search stops.
 	searchPrecision = 0.05
 )
 

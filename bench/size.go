@@ -69,7 +69,7 @@ const (
 	maxSteps    = 16
 	// maxStepsDown ends the search if no load is small enough, as when one round trip takes longer than the Demand allows.
 	maxStepsDown = 3
-	// sizePrecision is how near a load that held and one that did not have to come, as a share.
+	// sizePrecision is the relative gap between a passing and a failing load at which the search stops.
 	sizePrecision = 0.15
 	// keepingUp is the share of its requests that an operation must finish within a step. Below it, a queue is growing.
 	keepingUp = 0.95
@@ -159,7 +159,7 @@ func climb(ctx context.Context, downTo, upTo float64, try func(factor float64) S
 			factor = min(2*good, upTo)
 		case good == 0:
 			factor, down = max(bad*step.achieved()/2, downTo), down+1
-		case bad > 16*good: // a step without any answer has led far too low
+		case bad > 16*good: // a step with no answers sent the search far too low
 			factor = math.Sqrt(good * bad)
 		default:
 			factor = min(2*good, (good+bad)/2)

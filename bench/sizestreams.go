@@ -84,7 +84,7 @@ func (st stream) connect(ctx context.Context) {
 	var all sync.WaitGroup
 	for _, w := range st.phase.workers {
 		c := w.conn
-		if home := w.number % len(c.nodes); c.at != home { // an overloaded node has made it move on
+		if home := w.number % len(c.nodes); c.at != home { // it switched away from an overloaded node
 			c.close()
 			c.at = home
 		}

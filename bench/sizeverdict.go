@@ -135,7 +135,7 @@ func (z *Sizing) describeNodeDown() string {
 	if !z.SurvivesNodeDown {
 		return "the cluster would stop, because too few voting nodes would remain."
 	}
-	// Fewer nodes have fewer processors, but write as fast as before. How much the processors could still do was then not measured.
+	// Losing a node costs processors, but does not slow writes. If writes were the limit, the spare processor capacity is unknown.
 	atLeast := z.isLowerBound() || z.Limit == Disk || z.Limit == Network
 	verdict, how := NotEnough, "about"
 	if atLeast {

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// Stock issues tokens that nobody has presented yet, on all nodes and to so many clients in turn, and returns the site with them. They
-// are for Keystone's own audience, so the site's client may ask about all of them. The caller has to remove them.
+// Stock returns the target with unused tokens, issued on all nodes and spread over the given number of clients. They have Keystone's own
+// audience, so the target's client may introspect all of them. The caller must call remove.
 func Stock(ctx context.Context, site Target, tokens, clients int) (stocked Target, remove func(context.Context) error, err error) {
 	s := &fixtures{site: site, options: Options{}.withDefaults()}
 	if s.nodes, s.paths, err = site.resolve(); err != nil {
@@ -38,7 +38,7 @@ func Stock(ctx context.Context, site Target, tokens, clients int) (stocked Targe
 	return site, s.removeAll, nil
 }
 
-// nextToken returns what picks the token for a request: the next one if the site has them asked about in turn, else any.
+// nextToken returns a function that picks each request's token: in order if the target has a Turn, otherwise at random.
 func (s *fixtures) nextToken(tokens []string) func(w *worker) string {
 	if turn := s.site.Turn; turn != nil {
 		return func(*worker) string { return tokens[turn.next()%uint64(len(tokens))] }
@@ -46,7 +46,7 @@ func (s *fixtures) nextToken(tokens []string) func(w *worker) string {
 	return func(w *worker) string { return tokens[w.random.IntN(len(tokens))] }
 }
 
-// Turn counts the requests of all runs that ask about tokens in turn, so that each run goes on where the last one ended.
+// Turn is a position in the token list. Runs share it, so that each run continues where the previous one stopped.
 type Turn struct{ asked atomic.Uint64 }
 
 func (t *Turn) next() uint64 { return t.asked.Add(1) - 1 }
@@ -54,7 +54,7 @@ func (t *Turn) next() uint64 { return t.asked.Add(1) - 1 }
 // Asked is how many tokens were asked about.
 func (t *Turn) Asked() int { return int(t.asked.Load()) }
 
-// introspectInTurn asks about valid tokens only, and makes no request in advance: there may be millions.
+// introspectInTurn introspects only valid tokens. It builds requests on demand, because there may be millions of tokens.
 func (s *fixtures) introspectInTurn() *load {
 	next, authorization := s.nextToken(s.site.Tokens), program{s.site.ClientID, s.site.ClientSecret}.basic()
 	return &load{operations: []string{"introspect"}, step: func(w *worker) {
@@ -62,7 +62,7 @@ func (s *fixtures) introspectInTurn() *load {
 	}}
 }
 
-// prepareForwardAuth asks as a proxy does whether requests may pass.
+// prepareForwardAuth sends the token checks that a reverse proxy would send.
 func prepareForwardAuth(ctx context.Context, s *fixtures) (*load, error) {
 	if s.paths.verify == "" {
 		return nil, errors.New("forward authentication is measured on Keystone only")

@@ -19,22 +19,21 @@ type Target struct {
 	// Nodes are the addresses of the nodes, such as http://127.0.0.1:8000. The connections are spread over
 	// them.
 	Nodes []string
-	// Sessions are refresh tokens that the scenario refresh uses in no order, in place of new ones. It replaces those that it spends.
+	// Sessions are existing refresh tokens that the refresh scenario picks at random. It replaces each used token with its successor.
 	Sessions []string
-	// Usernames are people who are there and have that Password. They sign in to the client of ClientID, in place of new users. The
-	// Sessions are then theirs.
+	// Usernames are existing users to use instead of new ones. They sign in to ClientID with Password, and own the Sessions.
 	Usernames []string
 	Password  string
-	// Roots may vouch for nodes at https addresses; nil: whom this machine trusts.
+	// Roots are the trusted CAs for https addresses. If nil, the system's roots are used.
 	Roots *x509.CertPool
-	// Admin makes what a scenario needs, and removes it. Nil: the server is a foreign one, or nothing may
-	// be made; then ClientID and ClientSecret are those of a client that is there.
+	// Admin creates and removes the test data. It is nil if the server is not Keystone or nothing may be created. ClientID and ClientSecret
+	// must then belong to an existing client.
 	Admin        *client.Client
 	ClientID     string
 	ClientSecret string
-	// Tokens were issued to that client, and are asked about in place of new ones. See Issue.
+	// Tokens are existing tokens of ClientID to use instead of new ones. See Issue.
 	Tokens []string
-	// Turn has these Tokens asked about one after the other, and no others. Nil: they are picked at random.
+	// Turn, if set, makes the run use only Tokens, in order. If nil, tokens are picked at random.
 	Turn *Turn
 	// Endpoints of a foreign server, whole URLs on one host. Empty: those of Keystone on the Nodes.
 	TokenURL, IntrospectURL, RevokeURL, VerifyURL string
@@ -50,7 +49,7 @@ func NodeURL(n api.Node) string {
 	return "http://" + n.HTTP
 }
 
-// paths are where a server takes what.
+// paths are a server's endpoint paths.
 type paths struct{ token, refresh, service, introspect, revoke, profile, verify string }
 
 var keystonePaths = paths{ //nolint:gosec // paths, no secrets
@@ -59,7 +58,7 @@ var keystonePaths = paths{ //nolint:gosec // paths, no secrets
 	verify: "/api/v1/auth/verify",
 }
 
-// foreign tells whether the site is no Keystone.
+// foreign reports whether the target is a server other than Keystone.
 func (s *Target) foreign() bool { return s.TokenURL != "" || s.IntrospectURL != "" }
 
 // resolve reads the addresses.
@@ -147,8 +146,8 @@ type Options struct {
 	Version  string       // of the program, for the report
 	Say      func(string) // told what is being done before and after the load
 	Progress func(Moment) // told how it goes, once a second
-	// Kill is called once by the scenario failover, after a third of its first round: it is to end a node.
-	// Nil: somebody else does.
+	// Kill kills a node. The failover scenario calls it once, a third of the way through the first round. If nil, the node must be killed
+	// externally.
 	Kill func() error
 }
 
@@ -255,13 +254,13 @@ func (p *Plan) check() error {
 	return nil
 }
 
-// The shares of the processors from which on the bench rather measures itself.
+// Above these levels of CPU usage, the results reflect the load generator more than the server.
 const (
 	maxOwnCPU = 0.7 // of a machine of its own
 	fullCPU   = 0.9
 )
 
-// judge says what the figures hide.
+// judge returns the caveats that a reader needs to interpret the figures.
 func (r *Report) judge() (notes []string) {
 	var own, all []float64
 	for _, round := range r.Rounds {

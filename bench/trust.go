@@ -35,7 +35,7 @@ func trustingMembers(name string, roots *x509.CertPool, members []api.Node) *tls
 	return c
 }
 
-// checkCertificate shakes hands once, so that a certificate error ends the run at once. Other errors are for the load to count.
+// checkCertificate does one TLS handshake, so that a certificate error ends the run early. Other errors are counted during the run.
 func (n *node) checkCertificate(ctx context.Context, members []api.Node) error {
 	if n.secure == nil {
 		return nil

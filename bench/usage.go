@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// usage is what the processors had done when a round began.
+// usage is a snapshot of the CPU counters at the start of a round.
 type usage struct {
 	at         time.Time
 	own        time.Duration
@@ -33,8 +33,7 @@ func (u usage) shares() (own, all float64) {
 	return own, all
 }
 
-// allCPU reads what all processors together have done and have not done, in ticks; zeros where the system
-// does not tell.
+// allCPU returns the busy and idle ticks of all processors, or zeros if the system does not report them.
 func allCPU() (busy, idle float64) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
@@ -47,7 +46,7 @@ func allCPU() (busy, idle float64) {
 		case err != nil: // the word cpu
 		case i == 4 || i == 5: // idle, and waiting for a disk
 			idle += n
-		case i <= 8: // guests, which follow, are in user already
+		case i <= 8: // the later fields are guest time, which user time already includes
 			busy += n
 		}
 	}

@@ -1,6 +1,5 @@
-// Package fill puts many users and sessions into the data folder of a node that stands still, for
-// measurements that need a large state and cannot wait for a million logins to make it. The rows are
-// those that registering and logging in leave behind, audit entries included.
+// Package fill writes many users and sessions into the data folder of a stopped node, for benchmarks that need a large state and cannot
+// wait for a million logins. It writes the same rows as registration and login do, including audit entries.
 package fill
 
 import (
@@ -24,7 +23,7 @@ import (
 // Password is that of every user that Folder makes.
 const Password = "Zx9!kestrel-Moor" //nolint:gosec // of users that exist for measurements alone
 
-// batch is how many users or sessions one transaction writes: the disk is waited for once in each.
+// batch is the number of users or sessions per transaction. Each transaction waits for the disk once.
 const batch = 10_000
 
 // lifetime is how long the sessions live.
@@ -33,8 +32,8 @@ const lifetime = 30 * 24 * time.Hour
 // Username returns the name of the user with that number, which begins at 1.
 func Username(n int) string { return fmt.Sprintf("user-%06d", n) }
 
-// Folder adds users and their sessions to the data folder of a node that has been part of a cluster and is
-// stopped. It is no change of the log: every member must get the same state, which Copy gives to it.
+// Folder adds users and their sessions to the data folder of a stopped cluster member. It bypasses the Raft log, so use Copy to give every
+// other member the same state.
 func Folder(ctx context.Context, folder string, users, sessions int) error {
 	_, err := With(ctx, folder, Amounts{Users: users, Sessions: sessions})
 	return err
@@ -75,8 +74,8 @@ func openFiller(ctx context.Context, folder string, a Amounts) (*filler, error) 
 	return &filler{store: s, hash: hash, ownHashes: a.OwnHashes, users: make([]iam.ID, a.Users)}, nil
 }
 
-// Copy puts the state of one stopped member into the folder of another one. Entries of the log that the
-// state has seen already are passed over when the other starts, as after a crash.
+// Copy copies the state of one stopped member into another member's folder. On startup, that member skips the log entries that the state
+// already includes, as it does after a crash.
 func Copy(from, to string) error {
 	source, err := os.Open(statePath(from))
 	if err != nil {
@@ -120,7 +119,7 @@ func (f *filler) fill(ctx context.Context, a Amounts) error {
 	return f.each(ctx, a.Revocations, addRevocation)
 }
 
-// look finds what a user that registers is given.
+// look checks that the database can be filled, and loads the default role and its scopes.
 func (f *filler) look(r *store.Reader) error {
 	if _, exists := r.UserByUsername(Username(1)); exists {
 		return errors.New("the node's database already contains generated test users")
@@ -131,7 +130,7 @@ func (f *filler) look(r *store.Reader) error {
 	}
 	role, ok := r.RoleByName(settings.DefaultRole)
 	if !ok {
-		return nil // users are made without any then
+		return nil // the users get no role
 	}
 	f.role = role.ID
 	for _, id := range role.Scopes {

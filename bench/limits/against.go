@@ -45,7 +45,7 @@ func compareMemory(gauge memoryGauge, other *testbed) func(context.Context, *tes
 	}
 }
 
-// comparePasskeys compares how many sign-ins by passkey the same processor time is enough for.
+// comparePasskeys compares passkey sign-ins per second of processor time.
 func comparePasskeys(other *testbed) func(context.Context, *testbed) ([]float64, string, error) {
 	return func(ctx context.Context, l *testbed) ([]float64, string, error) {
 		var sides []func(context.Context) (float64, error)
@@ -71,7 +71,7 @@ const (
 	mostMemory       = 1.1
 )
 
-// startComparisons starts a cluster of another build and returns what both are measured by. The caller has to end the cluster.
+// startComparisons starts a cluster of another build and returns the measurements that compare the builds. The caller must stop it.
 func startComparisons(ctx context.Context, o Options) ([]measurement, func() error, error) {
 	folder, err := os.MkdirTemp("", "keystone-bench-other-")
 	if err != nil {

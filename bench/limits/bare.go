@@ -22,11 +22,11 @@ const (
 	bareSign       = "/sign"
 )
 
-// headBytes is what fasthttp writes before the body of an answer of three digits.
+// headBytes is the size of fasthttp's response headers when Content-Length has three digits.
 const headBytes = len("HTTP/1.1 200 OK\r\nDate: Thu, 26 Nov 2026 12:00:00 GMT\r\nContent-Type: application/json\r\nContent-Length: 400\r\n\r\n")
 
-// ServeBare answers with what is there already: the least that an answer over HTTP costs with the library
-// that Keystone uses. One path signs something first, the least that a new token costs.
+// ServeBare serves precomputed responses, as a baseline for the cost of Keystone's HTTP library. One path also computes a signature, as a
+// baseline for issuing a token.
 func ServeBare(l net.Listener) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -1,6 +1,5 @@
-// Package limits measures, side by side in one run, what Keystone does against the least that the same
-// work could cost on the same machine: a bare HTTP server, a bare signature, a bare password hash, a bare
-// log. What comes out are ratios, which hold on a noisy machine as well as on a quiet one.
+// Package limits compares Keystone with the minimum cost of the same work on the same machine: a bare HTTP server, signature, password hash
+// or Raft log. Both sides are measured in one run, so the ratios also hold on a noisy machine.
 //
-// Unlike package bench it looks inside: it knows what the least would be made of.
+// Unlike package bench, it uses Keystone's internals to build these baselines.
 package limits

@@ -26,7 +26,7 @@ type lone struct {
 	users                    int
 }
 
-// among is a node on its own with so many users, beside those that a scenario makes.
+// among returns a standalone node that is prefilled with the given number of users.
 func (l *testbed) among(ctx context.Context, users int) (bench.Target, error) {
 	if l.lone == nil || l.lone.users != users {
 		if err := l.changeLone(ctx, users); err != nil {
@@ -37,7 +37,7 @@ func (l *testbed) among(ctx context.Context, users int) (bench.Target, error) {
 	return bench.Target{Nodes: []string{"http://" + l.lone.address}, Admin: admin}, err
 }
 
-// changeLone stops the node that runs and starts the one with so many users, which is made once.
+// changeLone switches to the standalone node with the given number of users, creating it on first use.
 func (l *testbed) changeLone(ctx context.Context, users int) (err error) {
 	if l.lone != nil {
 		err, l.lone = l.lone.stop(), nil
@@ -131,7 +131,7 @@ func memoryWith(gauge memoryGauge, users, sessions int) func(context.Context, *t
 	}
 }
 
-// startWith is how long a node with so many users takes to serve, its file in the memory of the system.
+// startWith measures the startup time of a prefilled node whose database is in the page cache.
 func startWith(users, sessions int) func(context.Context, *testbed) ([]float64, string, error) {
 	return func(ctx context.Context, l *testbed) (figures []float64, detail string, err error) {
 		n, err := l.fillLone(ctx, users, sessions)

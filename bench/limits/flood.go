@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	floodConnections = 256   // that send invalid tokens, each the next one as soon as the last is refused
-	normalRate       = 2_000 // introspections a second of somebody else, at fixed times
+	floodConnections = 256   // each sends invalid tokens in a closed loop
+	normalRate       = 2_000 // legitimate introspections per second, in an open loop
 )
 
-// floodLatency compares introspection at a normal rate during a flood of invalid tokens with the same without one. Every
-// invalid token is another one, so that none can be remembered, and costs the check of a signature.
+// floodLatency compares introspection latency with and without a flood of invalid tokens. Each invalid token is unique, so it can't be
+// cached and costs a signature check.
 func floodLatency(ctx context.Context, l *testbed) (ratios []float64, detail string, err error) {
 	made, err := l.admin.CreateClient(ctx, api.CreateClientRequest{ClientID: "bench-flood", Name: "Load test"})
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 // groupDepth is how many groups each chain of nesting has.
 const groupDepth = 5
 
-// onOwnCluster measures with three more nodes, so that what it fills them with does not count in other rows.
+// onOwnCluster runs a measurement on a separate cluster, so that its test data does not affect other rows.
 func onOwnCluster(take func(ctx context.Context, l, own *testbed) ([]float64, string, error)) func(context.Context, *testbed) ([]float64, string, error) {
 	return func(ctx context.Context, l *testbed) (_ []float64, _ string, err error) {
 		own := &testbed{options: l.options}
@@ -68,8 +68,8 @@ func importChains(ctx context.Context, admin *client.Client, count int) error {
 	return importRows(ctx, admin, groups, func(r *api.ImportRequest, some []api.ImportGroup) { r.Groups = some })
 }
 
-// tokensOfPeople returns one node as a site with tokens of people. If nested, they reach their application and their role through
-// groupDepth groups.
+// tokensOfPeople returns a one-node target with user tokens. If nested is set, the users get their application and role through groupDepth
+// nested groups.
 func (l *testbed) tokensOfPeople(ctx context.Context, people int, nested bool) (site bench.Target, err error) {
 	const tokensEach = 25
 	app := api.CreateClientRequest{Name: "Load test", AccessTokenLifetime: 86400}

@@ -25,7 +25,7 @@ func (c *Curve) SVG() string {
 	return bench.Chart{Title: plain.Title, X: plain.X, Y: plain.Y, LogX: true, Lines: []bench.Line{{Name: plain.Y, Points: c.Points}}}.SVG()
 }
 
-// curve is how one comes about: a figure for each size up to the largest.
+// curve defines how to measure a Curve.
 type curve struct {
 	name, title, x, y string
 	sizes             []int
@@ -84,12 +84,11 @@ func Grow(ctx context.Context, o Options, most int) (all []Curve, err error) {
 	return all, nil
 }
 
-// growTokens asks about each of so many tokens, all of which were seen before if the node remembers so many.
+// growTokens introspects size distinct tokens, after a warm-up that fills the node's token cache.
 func growTokens(ctx context.Context, l *testbed, size int) (float64, error) {
 	p := l.plan()
 	p.Tokens = size
-	// First sight of a token costs a signature, and tokens are asked about at random: to meet nearly all of as many
-	// as a node remembers takes several times as many questions.
+	// An uncached token costs a signature check. Tokens are picked at random, so filling the cache needs several requests per token.
 	p.Warmup += time.Duration(min(size, view.DefaultRemembered)) * 300 * time.Microsecond
 	return throughput(ctx, l.cluster(1), "introspect", "introspect", p)
 }

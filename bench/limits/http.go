@@ -27,7 +27,7 @@ func (l *testbed) tokenSize(ctx context.Context) (int, error) {
 	return size(l.cluster(1), "/api/v1/auth/service-token", "", url.Values{"client_id": {made.ClientID}, "client_secret": {made.ClientSecret}})
 }
 
-// answerSize does the same for an answer about a token of the site.
+// answerSize returns the size on the wire of the scenario's response for one of the target's tokens.
 func answerSize(site bench.Target, scenario string) (int, error) {
 	if scenario == forwardAuth {
 		return size(site, "/api/v1/auth/verify", site.Tokens[0], nil)
@@ -35,7 +35,7 @@ func answerSize(site bench.Target, scenario string) (int, error) {
 	return size(site, "/api/v1/auth/introspect", site.Tokens[0], url.Values{"token": {site.Tokens[0]}})
 }
 
-// size is how many bytes the answer to a form has, or to a GET if there is no form.
+// size posts the form, or sends a GET if it is nil, and returns the response's size in bytes.
 func size(site bench.Target, path, bearer string, form url.Values) (int, error) {
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)
@@ -74,14 +74,14 @@ func serviceToken(ctx context.Context, l *testbed) ([]float64, string, error) {
 // loginConnections keep every worker of the hash pool busy and wait for no more than a second.
 const loginConnections = 16
 
-// longer is for what happens a few times a second only.
+// longer returns a plan with longer rounds, for operations that complete only a few times per second.
 func (l *testbed) longer() bench.Plan {
 	p := l.plan()
 	p.Connections, p.Duration = loginConnections, 3*p.Duration
 	return p
 }
 
-// login compares one node with as many hashes as its machine could compute.
+// login compares one node's login rate with the machine's raw password hashing rate.
 func login(ctx context.Context, l *testbed) ([]float64, string, error) {
 	ratios, a, b, err := l.pairs(ctx,
 		func(ctx context.Context) (float64, error) {
@@ -91,7 +91,7 @@ func login(ctx context.Context, l *testbed) ([]float64, string, error) {
 	return ratios, fmt.Sprintf("%.1f of %.1f a second", a.Median, b.Median), err
 }
 
-// rawArgon2 is how many hashes of the policy all processors make in a second.
+// rawArgon2 returns the hashes per second on all processors, with the default parameters.
 func rawArgon2(duration time.Duration) float64 {
 	p := secret.DefaultParams()
 	start := time.Now()
@@ -115,11 +115,11 @@ func rawArgon2(duration time.Duration) float64 {
 
 // storm is introspection on one node while logins fill the hash pool of the same node, and without them.
 type storm struct {
-	latency, throughput []float64 // of the storm against the calm, by round
+	latency, throughput []float64 // ratios of with logins to without, by round
 	detail              string
 }
 
-// blow measures a storm. Two rows tell of the same one.
+// blow measures the login storm and caches the result, which two rows share.
 func (l *testbed) blow(ctx context.Context) (*storm, error) {
 	if l.storm != nil {
 		return l.storm, nil
@@ -144,8 +144,7 @@ func (l *testbed) blow(ctx context.Context) (*storm, error) {
 	return s, nil
 }
 
-// askInStorm introspects while logins are refused for want of a place in the queue, which is no error of
-// theirs here.
+// askInStorm measures introspection while logins overflow the hash queue. Refused logins are expected, and ignored.
 func (l *testbed) askInStorm(ctx context.Context) (bench.Operation, error) {
 	p := l.plan()
 	p.Duration, p.Users = time.Hour, 4
@@ -155,7 +154,7 @@ func (l *testbed) askInStorm(ctx context.Context) (bench.Operation, error) {
 	blowing.Go(func() {
 		begin := sync.OnceFunc(func() { close(begun) })
 		defer begin()
-		// It never ends by itself, so its error is that it was ended.
+		// The run lasts until it is canceled, so an error is expected.
 		_, _ = bench.Run(storming, l.cluster(1), "login", p, bench.Options{Progress: func(bench.Moment) { begin() }})
 	})
 	defer blowing.Wait()

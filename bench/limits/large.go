@@ -70,7 +70,7 @@ func (p *largePair) measure(ctx context.Context, l *testbed) (err error) {
 		defer func() { site.Admin.Close(); err = errors.Join(err, n.stop(), os.RemoveAll(n.folder)) }()
 		sites, pids = append(sites, site), append(pids, n.cmd.Process.Pid)
 	}
-	var most [2]float64 // of each node's memory, read after its own rounds: while the other node is measured, it gives memory back
+	var most [2]float64 // each node's peak memory, read right after its own rounds because an idle node releases memory
 	for _, scenario := range p.scenarios {
 		on := func(node int) func(context.Context) (float64, error) {
 			plan := l.plan()

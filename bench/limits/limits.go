@@ -20,7 +20,7 @@ type Options struct {
 	Rounds      int           // of each pair of measurements
 	Duration    time.Duration // of each measurement
 	Connections int
-	Port        int          // from which on free ports are looked for; 0: 9000
+	Port        int          // where the search for free ports starts; 0: 9000
 	Tokens      int          // of the rows about a million tokens; 0: a million
 	Only        []string     // names of rows; none: all
 	Say         func(string) // told what is being measured
@@ -68,7 +68,7 @@ const (
 	noTarget = "no target"
 )
 
-// errTooShort comes with figures that are neither good nor bad.
+// errTooShort is returned along with the figures of a run that was too short for a verdict.
 var errTooShort = errors.New(tooShort)
 
 func (r *Row) judge() string {
@@ -84,14 +84,14 @@ func (r *Row) judge() string {
 	return Missed
 }
 
-// measurement is how a row comes about.
+// measurement is a row and the function that measures it.
 type measurement struct {
 	row  Row
 	take func(ctx context.Context, l *testbed) (figures []float64, detail string, err error)
 }
 
-// measurements are the rows in the order in which they are measured. The memory comes before anything that
-// uses some. Scripts may rely on the texts here; people see those in wordsOfRows.
+// measurements lists the rows in the order in which they run. Idle memory is measured before any load. Scripts may rely on the texts here;
+// people see those in wordsOfRows.
 func measurements() []measurement {
 	ratio := func(name, what, against string, target float64, take func(context.Context, *testbed) ([]float64, string, error)) measurement {
 		return measurement{Row{Name: name, What: what, Against: against, Unit: "×", Target: target, AtLeast: true}, take}

@@ -24,8 +24,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// refresh compares refreshes over all nodes with the least that they need: a request to the leader, an entry of the same size in three
-// logs on disk, and a signature. That side has no state, forwards nothing, and runs in this process.
+// refresh compares refreshes on all nodes with a baseline: a request to the leader, an entry of the same size in three logs on disk, and a
+// signature. The baseline has no state, forwards nothing, and runs in this process.
 func refresh(ctx context.Context, l *testbed) ([]float64, string, error) {
 	size, err := rotationSize()
 	if err != nil {

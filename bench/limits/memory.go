@@ -126,7 +126,7 @@ func openState(folder string) (*state, error) {
 // persons is how many people the tokens belong to.
 const persons = 500
 
-// populate makes the people, who hold what everybody holds who registers.
+// populate creates the users, with the role and scopes of a newly registered user.
 func (s *state) populate(now iam.Time) error {
 	role := iam.Role{ID: iam.NewID(), Name: "user"}
 	var all []fsm.Command
@@ -179,7 +179,7 @@ func (s *state) tokens(count int) ([][]byte, error) {
 	return all, nil
 }
 
-// inside does a measurement on a view of its own, as often as there are rounds.
+// inside calls measure once per round, on an in-process view.
 func inside(l *testbed, measure func(s *state) (float64, error)) (figures []float64, err error) {
 	s, err := openState(l.folder)
 	if err != nil {
@@ -198,20 +198,20 @@ func inside(l *testbed, measure func(s *state) (float64, error)) (figures []floa
 	return figures, nil
 }
 
-const seen = 10_000 // tokens that a hit is one of
+const seen = 10_000 // distinct tokens in the cache hit measurements
 
 // times is how often a hit is repeated in a round.
 var times = 1_000_000 // fewer in tests under the race detector
 
-// introspectSeen introspects tokens that were seen before, and tells what one costs: the time and the
-// allocations. Nothing else allocates in this process meanwhile, but for what the runtime does by itself.
+// introspectSeen returns the time and allocations per introspection of a cached token. Apart from the runtime, nothing else in this process
+// allocates meanwhile.
 func introspectSeen(s *state) (took time.Duration, allocations float64, err error) {
 	tokens, err := s.tokens(seen)
 	if err != nil {
 		return 0, 0, err
 	}
 	dst, now := make([]byte, 0, 4096), iam.Now()
-	for i := range times { // until they have taken the places of the last round's
+	for i := range times { // warm up, to evict the previous round's tokens
 		dst = s.view.Introspect(dst[:0], tokens[i%seen], now)
 	}
 	var before, after runtime.MemStats
@@ -235,7 +235,7 @@ func hit(_ context.Context, l *testbed) ([]float64, string, error) {
 	return figures, fmt.Sprintf("one of %d tokens", seen), err
 }
 
-// hitAllocations rounds, for the runtime allocates a little now and then.
+// hitAllocations rounds its result, because the runtime occasionally allocates too.
 func hitAllocations(_ context.Context, l *testbed) ([]float64, string, error) {
 	figures, err := inside(l, func(s *state) (float64, error) {
 		_, allocations, err := introspectSeen(s)
@@ -251,8 +251,8 @@ const (
 	portion = 100
 )
 
-// firstSight compares what a token costs that is seen for the first time with one verification. Both are
-// done on one goroutine in turn, so time is processor time.
+// firstSight compares the cost of introspecting an uncached token with one signature verification. The two alternate on one goroutine, so
+// elapsed time equals processor time.
 func firstSight(_ context.Context, l *testbed) ([]float64, string, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/mfa/softkey"
 )
 
-// How many people log in by passkey, and how often each does in all rounds. From the 21st on, a login would end another one.
+// The number of passkey users, and of logins per user over all rounds. A user's 21st login would end an earlier one.
 const (
 	passkeyPeople   = 64
 	loginsOfPerson  = 18
@@ -131,8 +131,8 @@ func (l *testbed) enrol(ctx context.Context, name, site string) (h holder, err e
 	return h, err
 }
 
-// passkeyLogins returns how many milliseconds of the processors a login takes. The challenges are loaded and signed before: a browser
-// does that, and the page costs no entry of the log.
+// passkeyLogins returns the processor time per login, in milliseconds. The challenges are fetched and signed beforehand, because signing is
+// the browser's work and loading the page writes no log entry.
 func (l *testbed) passkeyLogins(ctx context.Context, site string, people []holder, times int) (float64, error) {
 	forms := make([]string, len(people)*times)
 	err := each(ctx, l.options.Connections, len(forms), func(_ context.Context, i int) (err error) {
@@ -167,7 +167,7 @@ func (l *testbed) signed(site, node string, k *softkey.Key) (string, error) {
 	return url.Values{"passkey": {string(answer)}}.Encode(), err
 }
 
-// visit asks a node for the sign-in page as a browser does that knows the cluster as site.
+// visit sends a browser's request for the sign-in page to a node, with the Host header taken from site.
 func visit(method, site, node, form string) (status int, page string, err error) {
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)

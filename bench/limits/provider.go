@@ -21,11 +21,11 @@ import (
 	"github.com/keystone-auth/keystone/client"
 )
 
-// authorize is how many authorization requests of people who are not signed in two processors of a node answer in a second. None
-// of them may write to the log: anybody can send them.
+// authorize estimates how many authorization requests from signed-out browsers a node with two processors handles per second. Anybody can
+// send these requests, so they must not write to the log.
 func authorize(ctx context.Context, l *testbed) (figures []float64, detail string, err error) {
 	p := l.plan()
-	p.Warmup = 0 // which would take processor time, and not count
+	p.Warmup = 0 // a warm-up would add processor time for requests that are not counted
 	var rates []float64
 	for range l.options.Rounds {
 		index, err := l.logIndex(ctx)
@@ -56,7 +56,7 @@ func authorize(ctx context.Context, l *testbed) (figures []float64, detail strin
 	return figures, fmt.Sprintf("%.0f a second with the load generator beside, no log entry", bench.SpreadOf(rates).Median), nil
 }
 
-// backgroundEntries are those of the cluster itself in a few seconds, and of the client that the bench makes and removes.
+// backgroundEntries allows for the log entries from the cluster's background work, and from creating and removing the test client.
 const backgroundEntries = 20
 
 func (l *testbed) logIndex(ctx context.Context) (uint64, error) {
@@ -67,15 +67,14 @@ func (l *testbed) logIndex(ctx context.Context) (uint64, error) {
 	return state.Nodes[0].AppliedIndex, nil
 }
 
-// How many people sign in, and how often each goes on to the application. A session of theirs would make room for another from
-// the hundredth on.
+// The number of signed-in users, and of authorization codes per user. A user's hundredth session would evict an earlier one.
 const (
 	signedIn      = 32
 	codesOfPerson = 64
 )
 
-// exchange compares what the exchange of an authorization code costs with what a refresh of the session costs that it opens, in
-// processor time of all nodes, with ID tokens that are signed by an algorithm.
+// exchange compares the processor time, on all nodes, of an authorization code exchange with that of a refresh of the resulting session. ID
+// tokens are signed with the given algorithm.
 func exchange(algorithm string) func(context.Context, *testbed) ([]float64, string, error) {
 	return func(ctx context.Context, l *testbed) (ratios []float64, detail string, err error) {
 		people, err := l.signIn(ctx)
@@ -120,8 +119,7 @@ func (l *testbed) signIn(ctx context.Context) ([]*client.Client, error) {
 	return people, err
 }
 
-// exchangeOnce has everybody go to a new application, and returns how many milliseconds of the processors the exchange of a code takes, and
-// a refresh.
+// exchangeOnce signs all users in to a new application. It returns the processor milliseconds per code exchange and per refresh.
 func (l *testbed) exchangeOnce(ctx context.Context, people []*client.Client, algorithm string) (codes, refreshes float64, err error) {
 	firstParty := true
 	r := api.CreateClientRequest{Name: "Load test"}
@@ -167,8 +165,7 @@ func (l *testbed) exchangeOnce(ctx context.Context, people []*client.Client, alg
 	return codes, refreshes, err
 }
 
-// cost does something so many times over all connections, and returns how many milliseconds of the processors each took of the
-// nodes.
+// cost makes count concurrent calls to do, and returns the nodes' processor time per call, in milliseconds.
 func (l *testbed) cost(ctx context.Context, count int, do func(ctx context.Context, i int) error) (float64, error) {
 	before, err := l.processorTime()
 	if err != nil {
@@ -201,7 +198,7 @@ func (l *testbed) processorTime() (all time.Duration, err error) {
 	return all, nil
 }
 
-// each does something so many times, with so many at a time.
+// each calls do for 0 to count-1 on hands goroutines.
 func each(ctx context.Context, hands, count int, do func(ctx context.Context, i int) error) error {
 	var next atomic.Int64
 	g, ctx := errgroup.WithContext(ctx)

@@ -26,7 +26,7 @@ type side struct {
 	site     bench.Target
 	scenario string
 	plan     bench.Plan
-	each     func() // is called every second under load; nil: nothing is
+	each     func() // if set, called every second under load
 
 	micros []float64 // of processor time for a request, by round
 }
@@ -67,7 +67,7 @@ func describeSides(a, b bench.Spread, what, against *side) string {
 // reading is a way to ask about tokens.
 type reading struct {
 	scenario string
-	bearer   bool // who introspects has a token, and no secret
+	bearer   bool // the caller authenticates with a token instead of a secret
 	secure   bool
 }
 
@@ -90,7 +90,7 @@ func (r reading) againstBare(ctx context.Context, l *testbed) (_ []float64, _ st
 	if err != nil {
 		return nil, "", err
 	}
-	asked := p // with dead tokens among them: that none comes back to life is seen under this load
+	asked := p // includes revoked tokens, to check that they stay inactive under load
 	asked.Mix = bench.Mix{bench.MixValid: 99, bench.MixRevoked: 1}
 	bare := site
 	bare.IntrospectURL, bare.VerifyURL = l.bareURL(bareIntrospect, answer), l.bareURL(bareIntrospect, answer)
@@ -100,7 +100,7 @@ func (r reading) againstBare(ctx context.Context, l *testbed) (_ []float64, _ st
 	return ratios, fmt.Sprintf("%s, %d bytes", detail, answer), err
 }
 
-// introspectionBatch compares the tokens that are answered about in a second.
+// introspectionBatch compares the tokens introspected per second in batches and in single requests.
 func introspectionBatch(ctx context.Context, l *testbed) ([]float64, string, error) {
 	ratios, detail, err := l.compareSides(ctx,
 		&side{of: l, site: l.cluster(1), scenario: batch, plan: l.plan()},
@@ -131,8 +131,7 @@ func (o Options) withTokens(title string) string {
 	).Replace(title)
 }
 
-// inTurn is a side that asks all nodes about the tokens in turn. Its warm-up is short, so that the rounds meet tokens that no node has
-// seen.
+// inTurn returns a side that sends the tokens in order. Its warm-up is short, so that the rounds use tokens that no node has seen.
 func (l *testbed) inTurn(site bench.Target, tokens []string, scenario string) *side {
 	p := l.plan()
 	p.Warmup = 200 * time.Millisecond
@@ -161,7 +160,7 @@ func million(row string, secure bool) func(context.Context, *testbed) ([]float64
 	}
 }
 
-// measureMillion has three nodes of its own, whose memory has held nothing else. What it makes goes with them.
+// measureMillion uses a fresh cluster, so that earlier rows don't affect its memory. The test data is removed with the cluster.
 func measureMillion(ctx context.Context, o Options, secure bool) (_ map[string]outcome, err error) {
 	o.settings = append(slices.Clone(o.settings), "LOG_LEVEL=warning") // no line for each token; requests about them log none anyway
 	l, err := openOwnTestbed(ctx, o, secure)

@@ -17,7 +17,7 @@ type relay struct {
 	connections int
 }
 
-// burst is what went one way before anything came back.
+// burst is a run of bytes sent in one direction, with no reply in between.
 type burst struct {
 	toServer bool
 	bytes    int
@@ -104,7 +104,7 @@ func (t traffic) bytes() (all int) {
 
 func (t traffic) last() burst { return t.bursts[len(t.bursts)-1] }
 
-// isHeld tells whether the last thing was a request, to which the server has said nothing for a while.
+// isHeld reports whether the server has left the latest request unanswered for a while, as it does in a long poll.
 func (t traffic) isHeld() bool {
 	return len(t.bursts) > 0 && t.last().toServer && time.Since(t.last().ended) > 500*time.Millisecond
 }

@@ -45,7 +45,7 @@ func openOwnTestbed(ctx context.Context, o Options, secure bool) (_ *testbed, er
 	return l, nil
 }
 
-// writeCertificate writes a certificate for this machine and its key into one file, and returns what trusts it.
+// writeCertificate writes a certificate for 127.0.0.1 and its key into one file, and returns a pool that trusts it.
 func writeCertificate(path string) (*x509.CertPool, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -69,7 +69,7 @@ func writeCertificate(path string) (*x509.CertPool, error) {
 
 // secureCluster is what it takes to start nodes with TLS, and to start them again.
 type secureCluster struct {
-	nodes, port int // each has two ports, from that one on
+	nodes, port int // each node uses two ports; port is the first of the range
 	shared      secret.ClusterSecret
 	certificate string
 }
@@ -97,7 +97,7 @@ func (l *testbed) startSecureCluster(ctx context.Context, c secureCluster) error
 		}
 		l.nodes = append(l.nodes, devNode{Name: name, HTTP: "https://" + address(i), PID: pid})
 	}
-	for i := nodes - 1; i >= 0; i-- { // the first one stays as the way in
+	for i := nodes - 1; i >= 0; i-- { // in reverse, so that l.admin ends up connected to the first node
 		if err := l.awaitNode(ctx, l.nodes[i].Name); err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func (l *testbed) serve(name string, shared secret.ClusterSecret, args ...string
 	return cmd.Process.Pid, nil
 }
 
-// awaitNode returns when a node that serve has started is ready, and makes its socket the administrator's way in.
+// awaitNode connects l.admin to the socket of a node that serve started, and waits until the node is ready.
 func (l *testbed) awaitNode(ctx context.Context, name string) (err error) {
 	if l.admin != nil {
 		l.admin.Close()

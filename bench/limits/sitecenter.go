@@ -35,7 +35,7 @@ func (l *testbed) importTeams(ctx context.Context, teams int) error {
 	return importRows(ctx, l.admin, users, func(r *api.ImportRequest, some []api.ImportUser) { r.Users = some })
 }
 
-// startCenter starts one node with the people of so many sites, and of one more. It returns the introspection of its tokens.
+// startCenter starts one node with users for sites+1 sites, and returns a side that introspects its tokens.
 func (f *fleet) startCenter(ctx context.Context, sites int) (*side, error) {
 	l, err := f.start(ctx, 1, fill.Amounts{})
 	if err != nil {
@@ -44,7 +44,7 @@ func (f *fleet) startCenter(ctx context.Context, sites int) (*side, error) {
 	if err := l.importTeams(ctx, sites+1); err != nil {
 		return nil, err
 	}
-	stocked, _, err := bench.Stock(ctx, l.cluster(1), fewTokens, 1) // they go with the node
+	stocked, _, err := bench.Stock(ctx, l.cluster(1), fewTokens, 1) // the tokens are removed with the node
 	return &side{of: l, site: stocked, scenario: introspect, plan: l.plan()}, err
 }
 
@@ -70,7 +70,7 @@ func measureBusyCenter(ctx context.Context, f *fleet, rows map[string]outcome) (
 	if err != nil {
 		return err
 	}
-	// The sites act only while their center is measured, or they would take the processors from both sides alike.
+	// The sites are active only while their center is measured. Otherwise they would slow the baseline down too.
 	ratios, a, b, err := with.of.pairs(ctx, func(ctx context.Context) (float64, error) {
 		defer sites.keepPace(ctx, site.PollTime/time.Duration(count))()
 		return with.rate(ctx)
@@ -99,7 +99,7 @@ func (s *idleSites) costs(ctx context.Context) (string, error) {
 		times, shares int
 		do            func(n int) error
 	}{
-		{1, count, func(int) error { // what all sites do in the time of one poll, but sooner
+		{1, count, func(int) error { // one polling interval of all sites, sped up
 			for range count {
 				s.step()
 				if err := wait.Sleep(ctx, 2*time.Millisecond); err != nil {
@@ -130,7 +130,7 @@ func (s *idleSites) costs(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%.2f ms for each poll of a site, %.0f ms for a change of a user of no site, %.0f of one site, %.0f of a group", ms...), nil
 }
 
-// processorTimeAtRest waits until the nodes use next to none.
+// processorTimeAtRest waits until the nodes are nearly idle, and returns their total processor time.
 func (l *testbed) processorTimeAtRest(ctx context.Context) (used time.Duration, err error) {
 	const look = 300 * time.Millisecond
 	used, err = l.processorTime()

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	crewSize        = 16 // or more, so that nobody has more sessions than they may
+	crewSize        = 16 // the minimum; raised to stay within the session limit per user
 	crewClient      = "logbook"
 	tokensOfSession = 16
 )
 
-// measureCutOffSite compares three nodes whose people and client came in a feed with three that have made the same ones themselves.
+// measureCutOffSite compares a disconnected site with a standalone cluster that has the same users and client.
 func measureCutOffSite(ctx context.Context, f *fleet, rows map[string]outcome) error {
 	f.options.Say("starting three clusters: a main cluster, its site, and a standalone cluster to compare the site with")
 	center, err := f.start(ctx, 1, fill.Amounts{})
@@ -83,7 +83,7 @@ func (l *testbed) hire(ctx context.Context, crew []string) error {
 
 // signInCrew returns a target without nodes, with a session for each connection and some tokens of each.
 func (l *testbed) signInCrew(ctx context.Context, crew []string) (bench.Target, error) {
-	app, err := l.admin.RotateSecret(ctx, crewClient, api.RotateSecretRequest{}) // secrets do not travel
+	app, err := l.admin.RotateSecret(ctx, crewClient, api.RotateSecretRequest{}) // the feed does not include client secrets
 	if err != nil {
 		return bench.Target{}, err
 	}

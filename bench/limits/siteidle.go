@@ -35,7 +35,7 @@ type idleSite struct {
 	turn atomic.Int64 // counts the times that its poll was replaced
 }
 
-// newIdleSites returns none yet. The caller has to close them.
+// newIdleSites returns an empty set of sites. The caller must close it.
 func newIdleSites(ctx context.Context, center *testbed) *idleSites {
 	s := &idleSites{center: center, web: &http.Transport{
 		TLSClientConfig: &tls.Config{RootCAs: center.roots, MinVersion: tls.VersionTLS12}, MaxIdleConnsPerHost: 16, DisableCompression: true,
@@ -78,8 +78,8 @@ func (s *idleSites) enroll(ctx context.Context, count int) error {
 	})
 }
 
-// hold sends a poll, which ends the site's last one, and repeats it until the next call. If a renewal is due, the site begins as a real
-// one does then: with a report, and a poll for which its feed is too old.
+// hold replaces the site's pending poll, and keeps polling until the next call. If a renewal is due, it first acts like a real site: it
+// sends a report, and then a poll that says its feed is too old.
 func (s *idleSites) hold(one *idleSite, renewalDue bool) {
 	turn := one.turn.Add(1)
 	s.polling.Go(func() {
@@ -98,13 +98,13 @@ func (s *idleSites) hold(one *idleSite, renewalDue bool) {
 	})
 }
 
-// step does what happens when the time of the next site's poll is over.
+// step simulates the timeout of the next site's poll.
 func (s *idleSites) step() {
 	s.steps++
 	s.hold(s.all[s.steps%len(s.all)], s.steps%int(site.RenewAfter/site.PollTime) == 0)
 }
 
-// keepPace takes a step so often, until it is stopped.
+// keepPace calls step at the given interval until it is stopped.
 func (s *idleSites) keepPace(ctx context.Context, every time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var pacing sync.WaitGroup

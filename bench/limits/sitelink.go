@@ -63,7 +63,7 @@ func (p *linkedPair) trafficOf(ctx context.Context, change func() error) (t traf
 	return p.traffic(), err
 }
 
-// renew brings the next renewal forward: a new lifetime changes the head of the feed and no row.
+// renew forces an early renewal by changing the feed's lifetime, which changes its header but no rows.
 func (p *linkedPair) renew(ctx context.Context) (traffic, error) {
 	return p.trafficOf(ctx, func() error {
 		p.changes++
@@ -72,8 +72,8 @@ func (p *linkedPair) renew(ctx context.Context) (traffic, error) {
 	})
 }
 
-// measureIdleLink counts the bytes of each kind of exchange, and multiplies them by how often a day has it. A handshake counts for the
-// exchange that has needed it.
+// measureIdleLink estimates the daily traffic from the size and frequency of each kind of exchange. A handshake counts toward the exchange
+// that caused it.
 func measureIdleLink(ctx context.Context, f *fleet, rows map[string]outcome) error {
 	p, err := f.startPair(ctx, 100)
 	if err != nil {
@@ -153,7 +153,7 @@ func measureLargeFeed(ctx context.Context, f *fleet, rows map[string]outcome) er
 	return nil
 }
 
-// firstFeed takes from the site's request until it has applied the file.
+// firstFeed measures time and memory from the site's enrollment request until it has applied the feed file.
 func (p *linkedPair) firstFeed(ctx context.Context, users int) (took, memory outcome, err error) {
 	both := &testbed{nodes: slices.Concat(p.center.nodes, p.site.nodes)}
 	before, during := both.newPeaks(), both.newPeaks()

@@ -21,7 +21,7 @@ import (
 type SiteSizes struct {
 	Users    int           // of the large feed
 	Idle     int           // sites at one center
-	PollWait time.Duration // after which an idle poll is not waited for any longer
+	PollWait time.Duration // how long to wait for an idle poll to end
 }
 
 func (s SiteSizes) users() int { return cmp.Or(s.Users, 100_000) }
@@ -128,7 +128,7 @@ func (f *fleet) start(ctx context.Context, nodes int, filled fill.Amounts) (_ *t
 // siteName is that of a center's only site.
 const siteName = "ship"
 
-// join makes a cluster the site of a center, without a link, and returns the size of its first feed. All users travel.
+// join enrolls the cluster as an offline site of center, with all users, and returns the size of its first feed.
 func (l *testbed) join(ctx context.Context, center *testbed, clients ...string) (feedBytes int, err error) {
 	request, err := l.admin.RequestEnrollment(ctx)
 	if err != nil {

@@ -16,19 +16,19 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 )
 
-// Under a steady load, all that a node keeps must level off, except revocations: they are kept for fsm.RevocationLifetime, whatever the
-// lifetime of the token, which is longer than a soak. So their size is judged, and the growth of all the rest.
+// Under a steady load, all of a node's data must level off, except revocations. They are kept for fsm.RevocationLifetime regardless of the
+// token's lifetime, and so outlast a soak test. The test therefore checks the size per revocation, and the growth of everything else.
 const (
 	usualSoak     = 20 * time.Minute
 	usualSoakRate = 6000
 	soakSamples   = 40
-	// logEntries is how many entries the log keeps, of which a soak makes one in soakRequestsPerEntry requests.
+	// logEntries is how many entries the log keeps. A soak test writes one entry per soakRequestsPerEntry requests.
 	logEntries           = 100_000
 	soakRequestsPerEntry = 33
 )
 
-// soakSettings make the limits that settings decide so low that the first half reaches them: those of the audit log, and of what a node
-// remembers of tokens. They also make passwords cheap, or their hashes would be all of the load.
+// soakSettings lower the limits of the audit log and the token cache, so that the first half of the test reaches them. They also make
+// password hashing cheap, because it would otherwise dominate the load.
 var soakSettings = []string{
 	"KEYSTONE_AUDIT_KEEP_COUNT=2000", "KEYSTONE_MEMORY_MIB=512", "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1",
 }
@@ -40,7 +40,7 @@ type soakSample struct{ memory, log, state, revocations float64 }
 type soak struct {
 	samples       []soakSample
 	perRevocation float64 // bytes of the state file, by the pages of their table and its index at the end
-	tooShort      bool    // what is kept on purpose has not reached its limits in the first half
+	tooShort      bool    // the retention limits were not reached in the first half
 }
 
 func soakRows() []measurement {
@@ -150,7 +150,7 @@ func (s *soak) load(ctx context.Context, l *testbed) error {
 	var answered float64 // a second, which is less than planned on a busy machine
 	for _, op := range report.Rounds[0].Operations {
 		answered += op.PerSecond
-		if op.Wrong > 0 || op.Errors > op.Requests/100 { // an election in twenty minutes is no reason to throw them away
+		if op.Wrong > 0 || op.Errors > op.Requests/100 { // tolerate a few errors, so that one election does not void a long run
 			return operationError(op)
 		}
 	}

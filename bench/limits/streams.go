@@ -18,11 +18,10 @@ import (
 
 const (
 	openStreams   = 1000
-	streamsOfEach = 25 // person: a node gives a few to each
+	streamsOfEach = 25 // per user, because a node limits each user's streams
 )
 
-// withStreams compares introspection on a node on which many people follow the events of their own accounts with the same without
-// them.
+// withStreams compares the introspection rate with and without many open event streams.
 func withStreams(ctx context.Context, l *testbed) ([]float64, string, error) {
 	tokens := make([]string, openStreams/streamsOfEach)
 	err := each(ctx, processors(), len(tokens), func(ctx context.Context, i int) error {
@@ -103,7 +102,7 @@ func upgrade(conn net.Conn, address, token string) error {
 	return conn.SetDeadline(time.Time{})
 }
 
-// close ends all streams. That the node closed one before is an error.
+// close closes all streams. It returns an error if the node closed any of them first.
 func (f *followers) close() error {
 	f.closing.Store(true)
 	for _, conn := range f.conns {

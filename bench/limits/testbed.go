@@ -39,9 +39,9 @@ type testbed struct {
 	millions map[bool]map[string]outcome // with TLS and without, once they were measured
 	running  []*exec.Cmd                 // children that end on SIGTERM
 	storm    *storm                      // once it was measured
-	signedIn []*client.Client            // browsers of people, once somebody measured with them
-	lone     *lone                       // a node with many users, which runs; nil: none does
-	filled   map[int]*lone               // those that were made, by how many users they have
+	signedIn []*client.Client            // signed-in browsers, created on first use
+	lone     *lone                       // the running standalone node, or nil
+	filled   map[int]*lone               // standalone nodes, by number of users
 }
 
 // devNode is a node as keystone dev tells of it.
@@ -112,7 +112,7 @@ func (l *testbed) release(ctx context.Context) (string, error) {
 	return "", errors.New("none of the nodes reports its version")
 }
 
-// freePorts returns the first of so many free ports in a row, so that a cluster that runs on this machine stays as it is.
+// freePorts finds consecutive free ports and returns the first, to avoid disturbing another cluster on this machine.
 func freePorts(from, ports int) int {
 	first := cmp.Or(from, 9000)
 	last := first + 900
@@ -133,7 +133,7 @@ next:
 // start starts this program with other arguments and returns the first line that it prints.
 func (l *testbed) start(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.Command(l.options.Program, args...)
-	cmd.Env = append(os.Environ(), "LOG_FORMAT=json") // as a service logs, and not as a developer reads
+	cmd.Env = append(os.Environ(), "LOG_FORMAT=json") // the log format used in production
 	cmd.Env = append(cmd.Env, l.options.settings...)
 	var said strings.Builder
 	cmd.Stderr = &said
@@ -181,13 +181,13 @@ func (l *testbed) stop() {
 	for _, cmd := range l.running {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		killer := time.AfterFunc(endTimeout, func() { _ = cmd.Process.Kill() })
-		_ = cmd.Wait() // a child that is ended by a signal is no news
+		_ = cmd.Wait() // an error is expected after the signal
 		killer.Stop()
 	}
 	l.lone, l.admin, l.running = nil, nil, nil
 }
 
-// urls are those of the first so many nodes.
+// urls returns the URLs of the first count nodes.
 func (l *testbed) urls(count int) (all []string) {
 	for _, n := range l.nodes[:count] {
 		all = append(all, n.HTTP)
@@ -195,12 +195,12 @@ func (l *testbed) urls(count int) (all []string) {
 	return all
 }
 
-// cluster is the first so many nodes as a site.
+// cluster returns a target with the given number of nodes.
 func (l *testbed) cluster(nodes int) bench.Target {
 	return bench.Target{Nodes: l.urls(nodes), Admin: l.admin, Roots: l.roots}
 }
 
-// plan is one measurement.
+// plan returns the default plan for one round.
 func (l *testbed) plan() bench.Plan {
 	return bench.Plan{
 		Connections: l.options.Connections, Warmup: time.Second, Duration: l.options.Duration, Rounds: 1,
@@ -208,8 +208,8 @@ func (l *testbed) plan() bench.Plan {
 	}
 }
 
-// operation runs a scenario once and returns one of its operations. A wrong answer, or one that is missing,
-// ends the measurement: what is fast and false is not fast.
+// operation runs a scenario once and returns the named operation. Any wrong answer or failed request is an error, because speed only counts
+// if the answers are correct.
 func operation(ctx context.Context, site bench.Target, scenario, name string, p bench.Plan) (bench.Operation, error) {
 	return operationWith(ctx, site, scenario, name, p, bench.Options{})
 }

@@ -17,8 +17,8 @@ import (
 // errNoWrk leaves the row out where there is no wrk.
 var errNoWrk = errors.New("it needs the load generator wrk. Install wrk in a folder that is in your PATH")
 
-// crossCheck has wrk, another load generator, ask a node about one token, as the bench does beside it. Were
-// the bench much slower, its figures would be about itself.
+// crossCheck compares this load generator with wrk, both introspecting one token. If it were much slower than wrk, its results would show
+// its own limit and not the server's.
 func crossCheck(ctx context.Context, l *testbed) ([]float64, string, error) {
 	program, err := exec.LookPath("wrk")
 	if err != nil {
@@ -33,7 +33,7 @@ func crossCheck(ctx context.Context, l *testbed) ([]float64, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	// A file, because arguments are for everybody's eyes.
+	// Pass the token in a file, because other users can see command-line arguments.
 	script := filepath.Join(l.folder, "wrk.lua")
 	text := fmt.Sprintf("wrk.method = \"POST\"\nwrk.body = \"token=%s\"\nwrk.headers[\"Content-Type\"] = \"application/x-www-form-urlencoded\"\nwrk.headers[\"Authorization\"] = \"Bearer %s\"\n",
 		issued.AccessToken, issued.AccessToken)
