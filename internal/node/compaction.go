@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/keystone-auth/keystone/cluster"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/node/compaction"
 	"github.com/keystone-auth/keystone/internal/text/lazyregexp"
 )
@@ -36,7 +37,7 @@ func (n *Node) loadCompaction() {
 func (n *Node) connectCompaction() {
 	s := n.compaction
 	s.State, s.Cluster, s.Audit, s.Name, s.Log = n.login.State, n.cluster, n.audit, n.config.Name, n.config.Logger
-	s.Free, s.WriteFile = n.spareRoom, WriteFile
+	s.Free, s.WriteFile = n.spareRoom, atomicfile.WritePrivate
 	s.Offer()
 }
 
