@@ -106,14 +106,14 @@ type AnswerAccessRequest struct {
 	ID     iam.ID        `cbor:"1,keyasint"`
 	Answer RequestAnswer `cbor:"2,keyasint"`
 	Until  iam.Time      `cbor:"3,keyasint,omitempty"` // when the membership ends; 0 = never
-	// IfVersion is as of ChangeMembers.
+	// IfVersion is as in ChangeMembers.
 	IfVersion uint64 `cbor:"4,keyasint,omitempty"`
 }
 
 // Kind implements Command.
 func (*AnswerAccessRequest) Kind() Kind { return kindAnswerAccessRequest }
 
-// Revokes implements Command, as of ChangeMembers.
+// Revokes implements Command, as in ChangeMembers.
 func (c *AnswerAccessRequest) Revokes() bool { return c.Answer == ApproveRequest }
 
 // event is empty because only apply knows whose request it is.

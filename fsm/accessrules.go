@@ -11,8 +11,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Nodes ask access.Admit about every token, so one that its user may no longer have is refused at once. Services that verify tokens
-// offline go by revocations alone. This file writes them.
+// Nodes check every token with access.Admit, so they reject it as soon as its user loses access. Services that verify tokens offline rely on
+// revocations alone. This file writes those revocations.
 
 // checkAccessRules refuses rules that name what does not exist. old is the zero client for a new one.
 func checkAccessRules(tx *store.Tx, old, c iam.Client) error {
@@ -63,8 +63,8 @@ func checkRoleUnused(tx *store.Tx, id iam.ID) error {
 	return checkNotInRules(tx, "role", id)
 }
 
-// withdrawApplications ends what a user has at the applications that a change of roles or groups closes to them. Every such change
-// comes by here, also one that only gives.
+// withdrawApplications ends a user's access to the applications that they lose by a change of roles or groups. It is called for every such
+// change, even one that only adds.
 func withdrawApplications(tx *store.Tx, m Meta, old, u iam.User) {
 	keepChangedAccess(tx, m, accessOfUser(old), accessOfUser(u))
 	same := !lacks(u.Roles, old.Roles) && !lacks(u.Groups, old.Groups) && slices.Equal(old.Memberships, u.Memberships)
@@ -94,7 +94,7 @@ func closeApplications(tx *store.Tx, m Meta, user iam.ID, closed []iam.Client) {
 	}
 }
 
-// signOutOf ends a user's sessions and API keys at some clients, and has those told that only a browser session remembers.
+// signOutOf ends a user's sessions and API keys at the clients. It also notifies clients that are recorded only in a browser session.
 func signOutOf(tx *store.Tx, m Meta, user iam.ID, clients []iam.Client) {
 	removeAPIKeys(tx, user, func(k iam.APIKey) bool {
 		return slices.ContainsFunc(clients, func(c iam.Client) bool { return c.ClientID == k.ClientID })
@@ -136,8 +136,8 @@ func revokeAccessTokens(tx *store.Tx, m Meta, c iam.Client) {
 	}
 }
 
-// takeFromMembers makes a change by which the members of a group may hold less. They can be too many to look at, so it revokes the
-// access tokens of each client that the group no longer opens, and begins a review of its sessions.
+// takeFromMembers makes a change that may reduce the access of a group's members. There can be too many members to check, so it revokes the
+// access tokens of each client that the group loses, and begins a review of that client's sessions.
 func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 	holdings := func() []iam.ID { return access.HeldIDs(&tx.Reader, nil, []iam.ID{group}) }
 	before := holdings()
@@ -165,7 +165,7 @@ func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 func hasAdmin(tx *store.Tx, except iam.ID) bool {
 	counts := func(u iam.User) bool { return u.ID != except && u.ExpiresAt == 0 && administersForGood(tx, u) }
 	admin, _ := tx.RoleByName(iam.RoleAdmin)
-	for _, most := range []int{10, 1 << 16} { // the first few do mostly, and reading all of many would hold everybody up
+	for _, most := range []int{10, 1 << 16} { // the first few usually suffice, and reading all would delay other commands
 		if slices.ContainsFunc(append(tx.Superusers(most), tx.UsersWithRole(admin.ID, most)...), counts) {
 			return true
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// What the certificates of a cluster may take of its state. A name needs three items, a challenge one; the rest is
-// room for many names and for what was left behind.
+// Limits on certificate data in the state. A host name needs three items and a challenge needs one, which leaves room for many names and for
+// leftover items.
 const (
 	maxACMEItems = 1000
 	maxACMEKey   = 512
@@ -25,8 +25,7 @@ const (
 type PutACME struct {
 	Key    string `cbor:"1,keyasint"`
 	Sealed []byte `cbor:"2,keyasint"`
-	// OldValue is the SHA-256 of the sealed bytes that it takes the place of, where it must not take the place of
-	// others: it is the same thing, sealed anew.
+	// OldValue, if set, is the SHA-256 of the sealed value to replace. It keeps resealing from overwriting a newer value.
 	OldValue []byte `cbor:"3,keyasint,omitempty"`
 }
 
@@ -36,8 +35,7 @@ func (*PutACME) Kind() Kind { return kindPutACME }
 // Revokes implements Command.
 func (*PutACME) Revokes() bool { return false }
 
-// event keeps it out of the audit log: what is put says nothing about who may do what, and a challenge alone puts
-// several.
+// event is zero because certificate data affects no permissions, and a single challenge causes several writes.
 func (*PutACME) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -96,7 +94,7 @@ func (c *DeleteACME) apply(tx *store.Tx, _ Meta) (any, error) {
 	return len(gone), nil
 }
 
-// TakeLock takes a lock, or holds it for longer. Invariant: nobody else has it, or had it until now at the latest.
+// TakeLock acquires or extends a lock. Invariant: nobody else holds the lock, unless it has expired.
 type TakeLock struct {
 	Name    string `cbor:"1,keyasint"`
 	Holder  iam.ID `cbor:"2,keyasint"`

@@ -28,7 +28,7 @@ func countActivity(tx *store.Tx, m Meta, more iam.Activity) {
 	tx.PutActivity(a)
 }
 
-// seen counts the user in more if that is due, once an hour, and remembers it in u, which the caller has to write.
+// seen counts the user in more, at most once an hour. It then updates u.Seen, and the caller must write u.
 func seen(m Meta, u *iam.User, more *iam.Activity) (due bool) {
 	before := u.Seen
 	if m.Version < 3 || before.Truncate(time.Hour) == m.At.Truncate(time.Hour) {

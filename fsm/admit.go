@@ -17,7 +17,7 @@ func momentOf(tx *store.Tx, m Meta) access.Moment {
 	return access.Moment{State: &tx.Reader, Now: m.At, Version: m.Version}
 }
 
-// admitLogin returns the user with how they have logged in, if every proof still holds and they are admitted. clientID is "" for a
+// admitLogin returns the user and the strength of their login, if every proof is still valid and the user is admitted. clientID is "" for a
 // login without an application.
 func admitLogin(tx *store.Tx, m Meta, id iam.ID, clientID string, proofs []Proof, before assurance) (iam.User, assurance, error) {
 	u, ok := tx.User(id)

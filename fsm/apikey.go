@@ -14,7 +14,7 @@ import (
 type CreateAPIKey struct {
 	Key  iam.APIKey `cbor:"1,keyasint"`
 	Days int64      `cbor:"2,keyasint"`
-	// Caller is the session or browser session in which a person makes their own key. The key ends with what opened that.
+	// Caller is the session or browser session in which a user creates their own key. The key ends with that session's credentials.
 	Caller iam.ID `cbor:"3,keyasint,omitzero"`
 }
 

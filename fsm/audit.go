@@ -55,9 +55,8 @@ func (c *TrimAudit) apply(tx *store.Tx, m Meta) (any, error) {
 	return nil, nil
 }
 
-// SignAudit writes checkpoints of the audit log: a new one behind all others, or old ones signed again
-// because the cluster secret was exchanged. Invariant: a checkpoint is about an entry that has its hash.
-// It is in no audit entry, or each signature would leave something that is not signed.
+// SignAudit appends a checkpoint of the audit log, or re-signs old ones after the cluster secret has changed. Invariant: a checkpoint's hash
+// matches its entry. It writes no audit entry, because every signature would then leave an unsigned entry behind.
 type SignAudit struct {
 	Checkpoints []iam.AuditCheckpoint `cbor:"1,keyasint"`
 }
@@ -116,7 +115,7 @@ func fitsAudit(tx *store.Tx, c iam.AuditCheckpoint) error {
 	return nil
 }
 
-// checkCheckpoint looks at the form alone. Whether the signature is good is for those who hold the key.
+// checkCheckpoint checks only the format. Verifying the signature is up to the holders of the key.
 func checkCheckpoint(c iam.AuditCheckpoint) error {
 	if c.Sequence == 0 || c.Hash.IsZero() || c.At <= 0 || len(c.Key) != ed25519.PublicKeySize || len(c.Signature) != ed25519.SignatureSize {
 		return iam.Errorf(iam.InternalError, "A signed checkpoint of the audit log needs an entry number, a hash, a time, a public key and a signature.")

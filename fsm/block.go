@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// StillShutOut is in the reason of an audit entry that enables or unblocks somebody whom the other of the two still keeps out.
+// StillShutOut appears in an audit entry's reason when a user is enabled but still blocked, or unblocked but still disabled.
 const StillShutOut = "still_shut_out"
 
 // BlockUser keeps somebody out of a site, or lets them in again. Invariant: whoever is blocked has no session, token or link; one
@@ -82,8 +82,8 @@ func blockUser(tx *store.Tx, m Meta, u iam.User, b iam.Block) int {
 	return endSessionsOf(tx, m.because(iam.CauseUserBlocked), u.ID)
 }
 
-// IssueFactorCode makes a code good with which a user sets up a second factor at a site or after a reset, and the one before it void. The
-// code opens nothing without the password. Its value is the iam.Time at which it expires.
+// IssueFactorCode stores a code for setting up a second factor at a site or after a reset, and voids the previous code. The code is useless
+// without the password. Its value is the iam.Time at which it expires.
 type IssueFactorCode struct {
 	User   iam.ID `cbor:"1,keyasint"`
 	Digest []byte `cbor:"2,keyasint"`

@@ -13,7 +13,7 @@ import (
 // MaxBrowsers bounds the browsers in which a user is signed in at a time; the oldest makes room.
 const MaxBrowsers = 20
 
-// StartBrowser signs a user in at the hosted pages. Invariant: as of StartSession, only an active user who is not locked gets
+// StartBrowser signs a user in at the hosted pages. Invariant: as in StartSession, only an active user who is not locked gets
 // in, and only if every proof still holds. The login that the browser had before ends. Its value is the iam.Browser.
 type StartBrowser struct {
 	Browser  iam.Browser `cbor:"1,keyasint"`
@@ -42,8 +42,8 @@ func (c *StartBrowser) Validate() error {
 	return validateProofs(c.Proofs)
 }
 
-// recognisesItself tells whether the command leaves enough behind to be recognised when it is proposed twice: the browser session, and
-// as long as that might be gone the challenge of a passkey, which no login can use again.
+// recognisesItself tells whether a retry can be detected without a stored outcome. The browser session identifies the retry. If that session
+// is gone, the passkey's spent challenge prevents a second login.
 func (c *StartBrowser) recognisesItself() bool {
 	return slices.ContainsFunc(c.Proofs, func(p Proof) bool { return p.Method == ByPasskey })
 }
@@ -98,13 +98,13 @@ func validateProofs(proofs []Proof) error {
 }
 
 // ProveBrowser records that the user of a browser session has proved again who they are, and changes the secret of its
-// cookie. Invariant: as of StartBrowser; the browser had the secret before. Its value is the iam.Browser.
+// cookie. Invariant: as in StartBrowser; the browser had the secret before. Its value is the iam.Browser.
 type ProveBrowser struct {
 	ID     iam.ID  `cbor:"1,keyasint"`
 	Secret []byte  `cbor:"2,keyasint"` // digest of the present one
 	Next   []byte  `cbor:"3,keyasint"` // and of the one that takes its place
 	Proofs []Proof `cbor:"4,keyasint"`
-	Client string  `cbor:"5,keyasint,omitempty"` // as of StartBrowser
+	Client string  `cbor:"5,keyasint,omitempty"` // as in StartBrowser
 }
 
 // Kind implements Command.
@@ -141,7 +141,7 @@ func (c *ProveBrowser) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	b.AMR, b.ACR, b.KnownDevice, b.Secret = how.amr, how.acr, how.known, c.Next
 	b.SAML, b.OpenedBy = samlLogin(c.Proofs, b.SAML), how.openedBy
-	if strength(tx, b.UserID, c.Proofs, assurance{}).acr != "" { // a code alone is added to the login of before, and does not renew it
+	if strength(tx, b.UserID, c.Proofs, assurance{}).acr != "" { // a code alone adds to the earlier login, but does not renew it
 		b.AuthTime = m.At
 		if m.Version >= 5 {
 			b.Steps |= noticeStep(tx)
@@ -241,7 +241,7 @@ func usedInBrowser(tx *store.Tx, m Meta, s iam.Session) {
 	}
 }
 
-// endBrowser ends a browser session. Applications are told also where they keep their offline access.
+// endBrowser ends a browser session. Applications are notified even if they keep their offline access.
 func endBrowser(tx *store.Tx, m Meta, b iam.Browser) {
 	for _, s := range tx.SessionsOf(b.UserID, MaxSessions+1) {
 		switch {

@@ -59,7 +59,7 @@ func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 			return nil, iam.Errorf(iam.Conflict, "The client_id is already taken (client IDs are not case-sensitive).").Breaks(iam.RuleTaken)
 		}
 	}
-	// Whoever reads the subject of a token must not take a program for the person of that id.
+	// A token's subject must not be able to mean both a client and a user.
 	if user, err := iam.ParseID(n.ClientID); err == nil {
 		if _, taken := tx.User(user); taken {
 			return nil, iam.Errorf(iam.Conflict, "The client_id is already taken.").Breaks(iam.RuleTaken)
@@ -72,7 +72,7 @@ func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	n.Scopes = distinct(n.Scopes)
-	// A client of that name may have been deleted: what it held stays dead, and what this one gets is good.
+	// A deleted client may have had this client_id. Its tokens and sessions must stay revoked, without affecting the new client's.
 	n.Generation, n.SessionsFrom = m.Index, m.Index
 	n.CreatedAt, n.UpdatedAt, n.Version = m.At, m.At, m.Index
 	tx.PutClient(n)
@@ -80,12 +80,11 @@ func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	return n, nil
 }
 
-// UpdateClient replaces a client's row except for its secret, its name and its counters. Invariant:
-// as of CreateClient; whoever is disabled or loses a scope or audience holds no token afterwards that
-// says otherwise. Its value is the iam.Client.
+// UpdateClient replaces a client's row except for its secret, its client_id and its counters. Invariant: as in CreateClient; disabling the
+// client, or removing a scope or audience, revokes its tokens. Its value is the iam.Client.
 type UpdateClient struct {
 	Client    iam.Client `cbor:"1,keyasint"`
-	IfVersion uint64     `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64     `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.
@@ -139,8 +138,7 @@ func (c *UpdateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	return n, nil
 }
 
-// replaceClient writes the row of a client that was changed, and takes back what the old one had and this one has not. It
-// tells whether that was anything.
+// replaceClient writes a changed client, and revokes the access that it has lost. It tells whether the client's tokens were revoked.
 func replaceClient(tx *store.Tx, m Meta, old iam.Client, n *iam.Client) (revoked bool) {
 	voidKeysOfEarlierLockDown(tx, m, old, n)
 	removeRevivedSecrets(tx, m, old, n)
@@ -187,7 +185,7 @@ func lacks[T comparable](now, was []T) bool {
 // opened through it goes on.
 type DeleteClient struct {
 	ID        iam.ID `cbor:"1,keyasint"`
-	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 	// IfAbandoned keeps a client that was used after it was found to be abandoned: see iam.Client.Abandoned.
 	IfAbandoned bool `cbor:"3,keyasint,omitempty"`
 }
@@ -237,9 +235,9 @@ func removeClient(tx *store.Tx, m Meta, old iam.Client) {
 // maxEnded bounds the sessions that one command removes.
 const maxEnded = 1000
 
-// endSessionsOfClient ends the sessions that were opened through a client whose row says so, or that is about to be
-// deleted: none goes on without its client, see RotateSession. A client may have a million sessions, so what is beyond
-// the bound is removed later. It returns how many ended at once.
+// endSessionsOfClient removes a client's sessions. The caller must have invalidated them in the client's row, or be about to delete the
+// client; see RotateSession. A client may have a million sessions, so those beyond maxEnded are removed later. It returns the number removed
+// now.
 func endSessionsOfClient(tx *store.Tx, m Meta, clientID string) int {
 	most := maxEnded
 	if m.later {

@@ -16,15 +16,15 @@ type RotateSecret struct {
 	ID        iam.ID `cbor:"1,keyasint"`
 	Digest    []byte `cbor:"2,keyasint"`             // SHA-256 of the new secret
 	Grace     int64  `cbor:"3,keyasint,omitempty"`   // seconds
-	IfVersion uint64 `cbor:"4,keyasint,omitempty"`   // as of UpdateUser
+	IfVersion uint64 `cbor:"4,keyasint,omitempty"`   // as in UpdateUser
 	Sealed    []byte `cbor:"530,keyasint,omitempty"` // the new iam.Client.SealedSecret
 }
 
 // Kind implements Command.
 func (*RotateSecret) Kind() Kind { return kindRotateSecret }
 
-// Revokes implements Command. Without a grace the old secret is good nowhere once this is answered, and
-// with one the secret before it is not.
+// Revokes implements Command. Without a grace period, the old secret must be invalid on all nodes before the response is sent. With one,
+// that applies to the secret before it.
 func (*RotateSecret) Revokes() bool { return true }
 
 func (c *RotateSecret) event() Event { return Event{"client.secret_rotated", c.ID.String()} }
@@ -71,16 +71,15 @@ func (c *RotateSecret) apply(tx *store.Tx, m Meta) (any, error) {
 // MaxUses bounds the clients of one RecordUse.
 const MaxUses = 500
 
-// Use is how often a client has called one node since that node said so last.
+// Use counts a client's requests to one node since that node's last report.
 type Use struct {
 	ID       iam.ID   `cbor:"1,keyasint"`
 	Requests int64    `cbor:"2,keyasint"`
 	Last     iam.Time `cbor:"3,keyasint"`
 }
 
-// RecordUse adds to the counters of clients what a node has counted. Invariant: nothing but the counters
-// changes, so that nobody's write fails because a client was used, and no token is looked at anew. Clients
-// that are gone meanwhile are passed over. Its value is the number of clients that it counted for.
+// RecordUse adds a node's request counts to the clients' counters. Invariant: only the counters change, so using a client causes no write
+// conflicts and no rechecking of tokens. Deleted clients are skipped. Its value is the number of clients updated.
 type RecordUse struct {
 	Uses []Use `cbor:"1,keyasint"`
 }

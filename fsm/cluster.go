@@ -109,8 +109,8 @@ func settingsNeed(s iam.Settings) uint64 {
 	)
 }
 
-// SetSettings is how a node of before version 2 made its own configuration the cluster's when it led. Invariant: it
-// changes nothing where the settings have been taken over by ChangeSettings.
+// SetSettings copies the leader's configuration into the cluster's settings. It comes from nodes before version 2. Invariant: it changes
+// nothing once ChangeSettings has been used.
 type SetSettings struct {
 	Settings iam.Settings `cbor:"1,keyasint"`
 }
@@ -137,10 +137,9 @@ func (c *SetSettings) apply(tx *store.Tx, _ Meta) (any, error) {
 	return nil, nil
 }
 
-// Expire removes rows whose time is over: sessions, revocations, keys and outcomes, and first those that a Sweep is
-// about. The state's own
-// clock decides, so that a proposer whose clock runs ahead cannot take away what is still good by
-// more than it has moved that clock. Its value is the number of rows removed.
+// Expire removes expired sessions, revocations, keys and outcomes, after finishing any pending Sweep. It uses the state's clock, so a
+// proposer whose clock is ahead can expire rows early only by as much as it has advanced that clock. Its value is the number of rows
+// removed.
 type Expire struct {
 	Most int `cbor:"1,keyasint"` // of each kind, so that the transaction stays short
 	// Trusted and Resumed are from the leader's store.Aging; 0: the state's clock is trusted.
@@ -174,7 +173,7 @@ const maxExpired = 1000
 func (c *Expire) apply(tx *store.Tx, m Meta) (any, error) {
 	defer notifyOfRemovedSessions(tx, m, tx.Changed())
 	if m.Version >= 2 {
-		// What says that sessions have ended must not expire before these are gone.
+		// A revocation must not expire before the sessions that it ends have been swept.
 		most := min(c.Most, maxExpired)
 		if n, ended, sweeping := tx.SweepOn(most); sweeping {
 			for _, b := range ended {
@@ -190,8 +189,8 @@ func (c *Expire) apply(tx *store.Tx, m Meta) (any, error) {
 	return tx.Expire(m.At, c.Most), nil
 }
 
-// RecordAudit writes audit entries of what changed nothing else, such as failed logins, many at a
-// time. Invariant: no entry is dated later than the state, nor over iam.AuditLate before it.
+// RecordAudit writes a batch of audit entries for events that change no state, such as failed logins. Invariant: no entry is dated after the
+// state's time, or more than iam.AuditLate before it.
 type RecordAudit struct {
 	Entries []iam.AuditEntry `cbor:"1,keyasint"`
 }

@@ -18,7 +18,7 @@ type RedeemCode struct {
 	Session iam.Session `cbor:"3,keyasint"`
 }
 
-// Redemption is what RedeemCode comes to.
+// Redemption is the result of RedeemCode.
 type Redemption struct {
 	Session iam.Session `cbor:"1,keyasint"`
 	Killed  bool        `cbor:"2,keyasint,omitempty"` // the code was used before: what it opened has ended

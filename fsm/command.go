@@ -23,8 +23,8 @@ type Command interface {
 	Kind() Kind
 	// Validate refuses what could never be applied. It is stateless and runs before the log.
 	Validate() error
-	// Revokes tells whether the command takes away what somebody may hold a token for, so that its
-	// success must not be told before the other nodes know.
+	// Revokes tells whether the command removes access that an existing token may grant. If so, success must not be reported before the
+	// other nodes know of the change.
 	Revokes() bool
 
 	// event names the change in the audit log; the zero Event keeps it out.
@@ -42,7 +42,7 @@ type Event struct {
 
 // Origin says who asked for a command, and by which request.
 type Origin struct {
-	// RequestID makes a retry recognisable: a second command under the same id is answered with the
+	// RequestID makes a retry recognizable: a second command under the same id is answered with the
 	// first one's outcome for OutcomeLifetime. The zero id asks the proposer for a fresh one.
 	RequestID iam.ID `cbor:"1,keyasint"`
 	Actor     string `cbor:"2,keyasint,omitempty"` // user id, client_id, "operator" or "system"
@@ -67,7 +67,7 @@ type Meta struct {
 	// nodes may not know it.
 	Version uint64
 
-	// later leaves sessions that end to be removed afterwards; see importing.done.
+	// later defers the removal of ended sessions; see importing.done.
 	later bool
 	// cause is why sessions end, where that is worth telling; see iam.EndedSession.
 	cause iam.Cause
@@ -95,8 +95,7 @@ func (r Result) Decode(v any) error {
 	return nil
 }
 
-// unchanged refuses a write that was made for another version of a row than there is: the writer has
-// seen what somebody else has changed meanwhile. 0 wants no particular version.
+// unchanged refuses a write if the row's version has changed since the writer read it. A want of 0 accepts any version.
 func unchanged(want, is uint64) error {
 	if want != 0 && want != is {
 		return iam.Errorf(iam.PreconditionFailed, "Somebody else changed this item in the meantime. Read the item again, then repeat your change.")
@@ -104,8 +103,8 @@ func unchanged(want, is uint64) error {
 	return nil
 }
 
-// Proposer carries a command through the log. The node of a cluster is one, and so is a state
-// machine without a log in tests. An expected refusal comes back as an *iam.Error.
+// Proposer commits a command through the log. Cluster nodes implement it, as does a state machine without a log in tests. An expected
+// refusal is returned as an *iam.Error.
 type Proposer interface {
 	Propose(ctx context.Context, origin Origin, cmd Command) (Result, error)
 }
@@ -132,7 +131,7 @@ func Encode(origin Origin, at iam.Time, cmd Command) ([]byte, error) {
 	if len(entry) > MaxCommand {
 		return nil, iam.Errorf(iam.PayloadTooLarge, "The request is too large to be stored as one change: split it into smaller requests.")
 	}
-	// An entry that cannot be read back would stop every node of the cluster, for ever. Text that is
+	// An entry that cannot be read back would stop every node of the cluster, forever. Text that is
 	// not UTF-8 is enough, and whoever sends a request chooses its bytes.
 	if _, _, err := decode(entry, Version()); err != nil {
 		return nil, iam.Errorf(iam.InvalidRequest, "The request contains too many values, or contains text that is not valid UTF-8.")
@@ -150,8 +149,8 @@ func explainInvalidCommand(err error) error {
 	return iam.Errorf(iam.InternalError, "Nothing was changed, because of a bug in Keystone. Please report the bug with this detail: %q", refusal.Message)
 }
 
-// tidy cuts what a caller chose the length and the bytes of, where refusing would harm others: one
-// odd header must not keep the audit entries of a whole batch out of the log.
+// tidy truncates and sanitizes caller-supplied text where a refusal would harm others: one malformed header must not keep a whole batch of
+// audit entries out of the log.
 func tidy(cmd Command) Command {
 	switch c := cmd.(type) {
 	case *StartSession:
@@ -178,7 +177,7 @@ func tidy(cmd Command) Command {
 	return cmd
 }
 
-// bounded cuts what a caller chose the length of.
+// bounded truncates the caller-supplied fields.
 func bounded(o Origin) Origin {
 	o.UserAgent = cut(o.UserAgent, 256)
 	o.Actor = cut(o.Actor, 255)
@@ -191,7 +190,7 @@ func cut(s string, most int) string {
 	if len(s) > most {
 		s = s[:most]
 	}
-	// What is left may end inside a character, or never have been text: the log takes UTF-8 alone.
+	// The log accepts only UTF-8. The input may have been invalid, or been cut in the middle of a character.
 	return strings.ToValidUTF8(s, "?")
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// MaxConsents bounds the applications that a user has allowed something; the oldest makes room.
+// MaxConsents limits the consents of one user. The oldest is evicted to make room.
 const MaxConsents = 200
 
 // PutConsent records that a user allows a client to have scopes, beside those that it was allowed before.
@@ -48,7 +48,7 @@ func (c *PutConsent) apply(tx *store.Tx, m Meta) (any, error) {
 		voidPending(tx, m, access.ConsentID(oldest.User, oldest.Client))
 	}
 	if client, _ := tx.Client(c.Client); m.Version >= 4 && client.ThirdParty && old.ExpiresAt <= m.At {
-		// What a consent allowed that has expired or made room must not come back with a smaller one.
+		// A narrower consent must not revive the scopes of one that has expired or was evicted.
 		old.Scopes = nil
 		endSessionsAt(tx, m, c.User, client, func(s iam.Session) bool { return lacks(union(c.Scopes, []string{iam.ScopeOpenID}), s.Scope) })
 	}

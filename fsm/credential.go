@@ -43,9 +43,9 @@ func credentialsOf(tx *store.Tx, m Meta, u iam.User, proofs []Proof, before assu
 	return all
 }
 
-// endMatchingLogins ends the sessions, browser sessions and API keys of a user that match, and returns the number of sessions. keep is the session or
-// browser session that asks for it. It goes on with its browser and the applications in there, but not with devices and offline
-// access, which may be anywhere.
+// endMatchingLogins ends a user's matching sessions, browser sessions and API keys, and returns the number of sessions. keep is the caller's
+// session or browser session. It is spared, along with its browser and the applications in that browser. Other device and offline sessions
+// are not spared, because they may be anywhere.
 func endMatchingLogins(tx *store.Tx, m Meta, user, keep iam.ID, matches func(access.Login) bool) (ended int) {
 	if m.later {
 		return endSessionsOf(tx, m, user)

@@ -19,7 +19,7 @@ func (*StartDevice) Kind() Kind { return kindStartDevice }
 // Revokes implements Command.
 func (*StartDevice) Revokes() bool { return false }
 
-// event keeps it out of the audit log: anybody can start a device, and could push all other entries out. What people answer is in it.
+// event is zero because anybody can start a device request, and could flood the audit log. AnswerDevice is audited instead.
 func (c *StartDevice) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -34,7 +34,7 @@ func (c *StartDevice) Validate() error {
 	return nil
 }
 
-// maxAsked bounds what a device asks for: anybody can have it kept for ten minutes.
+// maxAsked limits a device request's scope and audience in bytes, because anybody can have them stored for ten minutes.
 const maxAsked = 4 << 10
 
 func (c *StartDevice) apply(tx *store.Tx, m Meta) (any, error) {

@@ -46,8 +46,8 @@ func (c *RequestEmail) apply(tx *store.Tx, m Meta) (any, error) {
 	return nil, putEmailToken(tx, m, iam.EmailToken{Purpose: iam.ChangeEmail, User: c.User, Digest: c.Digest, Email: c.Email})
 }
 
-// dropRequestedEmail makes void what was sent to the address that a user wants to have. Whoever ends all sessions of an
-// account may do so because a thief is in one of them, who could still take the account by that address.
+// dropRequestedEmail voids a pending change of address. Sessions are often ended because one was stolen, and the thief could otherwise still
+// take over the account through the new address.
 func dropRequestedEmail(tx *store.Tx, m Meta, user iam.ID) {
 	if m.Version >= 2 {
 		tx.DeleteTicket(iam.ChangeEmail, user)
@@ -58,7 +58,7 @@ func dropRequestedEmail(tx *store.Tx, m Meta, user iam.ID) {
 // ticket is good once, and what was sent to the address before is void.
 type ChangeEmail struct {
 	Digest []byte `cbor:"1,keyasint"`
-	User   iam.ID `cbor:"2,keyasint"` // as of ResetPassword
+	User   iam.ID `cbor:"2,keyasint"` // as in ResetPassword
 	// Browser and ByHolder are as in ConfirmEmail. Without either the new address is not verified: a stranger may have had the link
 	// sent to it.
 	Browser  iam.ID `cbor:"3,keyasint,omitzero"`

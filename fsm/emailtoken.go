@@ -8,9 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// IssueEmailToken makes a secret good that is about to be sent to a user's mailbox, and the one before it
-// void. Invariant: it goes to the address that the user has, and no more than iam.MaxTickets go there
-// within iam.TicketWindow, whichever nodes are asked.
+// IssueEmailToken stores a token that is about to be emailed to a user, and voids the previous one. Invariant: it goes to the user's current
+// address, and the whole cluster issues at most iam.MaxTickets to it within iam.TicketWindow.
 type IssueEmailToken struct {
 	Purpose iam.EmailTokenPurpose `cbor:"1,keyasint"`
 	User    iam.ID                `cbor:"2,keyasint"`
@@ -64,7 +63,7 @@ func (c *IssueEmailToken) apply(tx *store.Tx, m Meta) (any, error) {
 	return nil, putEmailToken(tx, m, iam.EmailToken{Purpose: c.Purpose, User: c.User, Digest: c.Digest, Email: c.Email, Client: c.Client})
 }
 
-// putEmailToken makes the ticket good, unless its user got too many.
+// putEmailToken stores the token, unless its user was sent too many recently.
 func putEmailToken(tx *store.Tx, m Meta, t iam.EmailToken) error {
 	if tx.HasTicket(t.Digest) {
 		return iam.Errorf(iam.Conflict, "An identical link or code already exists. Try again.")
@@ -88,7 +87,7 @@ func putEmailToken(tx *store.Tx, m Meta, t iam.EmailToken) error {
 	return nil
 }
 
-// redeem finds the ticket and whose it is. Whatever is wrong with it, the words are the same.
+// redeem checks a ticket and returns its user. All invalid tickets get the same error.
 func redeem(tx *store.Tx, m Meta, purpose iam.EmailTokenPurpose, user iam.ID, digest []byte) (iam.User, error) {
 	t, ok := tx.EmailTokenByDigest(digest)
 	u, known := tx.User(t.User)
@@ -153,7 +152,7 @@ func (c *ResetPassword) apply(tx *store.Tx, m Meta) (any, error) {
 // removed, because somebody else may have set them up.
 type ConfirmEmail struct {
 	Digest []byte `cbor:"1,keyasint"`
-	User   iam.ID `cbor:"2,keyasint"` // as of ResetPassword
+	User   iam.ID `cbor:"2,keyasint"` // as in ResetPassword
 	// Browser is the browser session in which the address was confirmed. If it is the user's, the account and the mailbox belong to the
 	// same person.
 	Browser iam.ID `cbor:"3,keyasint,omitzero"`

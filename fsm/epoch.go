@@ -5,14 +5,14 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// RevokeAll begins a new epoch: every token, session and ticket that was issued before is dead on every
-// node. With a key it also forgets every key that others may verify by, so that what they hold is dead
-// to them too; the shared secret of the compatible mode is not ours to forget. Its value is the iam.Epoch.
+// RevokeAll begins a new epoch, which invalidates all earlier tokens, sessions and tickets on every node. With Key, it also deletes all
+// other signing keys, so that offline verifiers reject the tokens too. It can't withdraw the compatible mode's shared secret from them. Its
+// value is the iam.Epoch.
 type RevokeAll struct {
 	Reason string  `cbor:"1,keyasint"`
 	Key    iam.Key `cbor:"2,keyasint,omitzero"` // signs from now on; none: the keys stay
-	// MinNumber is what the number becomes at least. A state that was restored begins far above every epoch that its
-	// cluster may have begun since the backup, for in the compatible mode tokens of these would count again.
+	// MinNumber is a lower bound for the new epoch's number. A restore skips far past any epoch begun since the backup, because the
+	// compatible mode would otherwise accept that epoch's tokens again.
 	MinNumber uint64 `cbor:"3,keyasint,omitempty"`
 	// ClockRepair leaves API keys and device passwords as they are, because the state lacks no revocation.
 	ClockRepair bool `cbor:"710,keyasint,omitempty"`
@@ -59,7 +59,7 @@ func (c *RevokeAll) apply(tx *store.Tx, m Meta) (any, error) {
 		signOutLostSessions(tx, m)
 	}
 	if m.Version >= 2 {
-		tx.BeginSweep(m.Index) // what is there ends by this alone; a million rows in one change would end the cluster as well
+		tx.BeginSweep(m.Index) // this alone invalidates the rows; deleting a million at once would bring the cluster down
 		return e, nil
 	}
 	tx.DropSessions()

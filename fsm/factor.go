@@ -15,8 +15,8 @@ import (
 // Its value is the iam.Factor.
 type AddFactor struct {
 	Factor iam.Factor `cbor:"1,keyasint"`
-	// Proven is set when somebody who is half logged in sets up the first factor to go on: what they have proven. The command
-	// refuses if that no longer holds, or if there is a second factor already. A code that was sent is then still good for the login.
+	// Proven is the proof given so far by a user who sets up their first factor during login. The command is refused if the proof is no
+	// longer valid, or if a second factor exists. A code that was sent stays valid for finishing the login.
 	Proven *Proof `cbor:"3,keyasint,omitempty"`
 	// Code is the digest of the code that was sent to the mailbox or phone number, for factors that are such.
 	Code []byte `cbor:"4,keyasint,omitempty"`
@@ -113,8 +113,8 @@ func (c *AddFactor) apply(tx *store.Tx, m Meta) (any, error) {
 	return f, nil
 }
 
-// RemoveFactor takes a factor from a user. With the last one go the recovery codes. Invariant: who needs a second factor keeps
-// one.
+// RemoveFactor removes a user's factor. Removing the last one also removes the recovery codes. Invariant: a user who needs a second factor
+// keeps one.
 type RemoveFactor struct {
 	User iam.ID `cbor:"1,keyasint"`
 	ID   iam.ID `cbor:"2,keyasint"`
@@ -166,7 +166,7 @@ func isLastFactor(tx *store.Tx, f iam.Factor) bool {
 		!slices.ContainsFunc(tx.FactorsOf(f.User), func(other iam.Factor) bool { return other.Kind != iam.FactorRecovery && other.ID != f.ID })
 }
 
-// removeFactor removes a factor. With the last one goes what is of use only beside it.
+// removeFactor removes a factor, and also the recovery codes if it was the last one.
 func removeFactor(tx *store.Tx, f iam.Factor) {
 	forgetDevices(tx, f.User) // somebody else may have had the factor, and a device that is known by it
 	if isLastFactor(tx, f) {
@@ -206,9 +206,9 @@ func (c *RenameFactor) apply(tx *store.Tx, _ Meta) (any, error) {
 
 func noFactor() *iam.Error { return iam.NoSuch("factor") }
 
-// ResetFactors takes all factors from a user who has lost them, and ends the user's sessions: somebody else may have them. So it also
-// takes back what else may be somebody else's: SSH keys, linked identities, unless they are the only way in, and an e-mail address that was asked
-// for. Its value is the number of sessions that ended.
+// ResetFactors removes all factors of a user who has lost them. A thief may have them, so it also ends the user's sessions and removes
+// anything the thief could have added: SSH keys, linked identities (unless they are the only way to sign in) and a pending change of
+// address. Its value is the number of sessions that ended.
 type ResetFactors struct {
 	User iam.ID `cbor:"1,keyasint"`
 	// SetupCode is the digest of a code without which the user can't set up the next factor; zero if they need none.
@@ -261,8 +261,7 @@ func removeFactors(tx *store.Tx, user iam.ID) {
 	}
 }
 
-// PutDataKey keeps a data key. Invariant: a key that there is stays; only its sealed form changes, by somebody who has seen the
-// one before.
+// PutDataKey stores a data key. Invariant: an existing key can only be resealed, and only if Was matches its current sealed form.
 type PutDataKey struct {
 	Key iam.DataKey `cbor:"1,keyasint"`
 	Was []byte      `cbor:"2,keyasint,omitempty"` // the sealed form that it replaces

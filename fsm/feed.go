@@ -152,7 +152,7 @@ func centerWithUpload(tx *store.Tx, version uint64, upload iam.ID, parts int) (i
 // one that its clock cannot use; it has an administrator of its own, and no shared signing key.
 type BeginFeed struct {
 	Upload    iam.ID       `cbor:"1,keyasint"`
-	IfVersion uint64       `cbor:"2,keyasint,omitempty"` // as of StageFeed
+	IfVersion uint64       `cbor:"2,keyasint,omitempty"` // as in StageFeed
 	Parts     int          `cbor:"3,keyasint,omitempty"`
 	Head      iam.FeedHead `cbor:"4,keyasint"`
 	FeedKey   []byte       `cbor:"5,keyasint"` // that has signed it, and is pinned from now on
@@ -293,7 +293,7 @@ func (*AdvanceFeed) event() Event { return Event{} }
 func (*AdvanceFeed) Validate() error { return nil }
 
 const (
-	// maxFeedWork is how many rows a step has changed when it takes no further change, as with maxMemberWork.
+	// maxFeedWork is the number of changed rows after which a step stops, like maxMemberWork.
 	maxFeedWork = 650
 	// maxWorkBeforeClient is the same for a client, which may take maxEnded sessions with it.
 	maxWorkBeforeClient = 50

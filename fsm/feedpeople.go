@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// putUser writes a person of the feed, and takes back what they had here and have no longer. memo is what is remembered of the row.
+// putUser writes a user from the feed, revokes the access that they have lost, and fills in memo for comparison with the next feed.
 func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	tx, m := f.tx, f.m
 	old, exists := tx.User(memo.ID)

@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// feeding applies the changes of a feed. Unlike an import it merges nothing and refuses nothing: whatever is in the way gives way.
+// feeding applies the changes of a feed. Unlike an import, it never merges or refuses: conflicting rows are renamed or replaced.
 type feeding struct {
 	tx             *store.Tx
 	m              Meta
@@ -104,7 +104,8 @@ func (f feeding) audit(kind, target string) {
 	record(f.tx, f.m, subject{Event: Event{kind, target}}, nil)
 }
 
-// displace is called for a row that gives up its name. A fed one is about to get its own new name, and is put again even if that fails.
+// displace records that a row was renamed to free its name. A fed row is about to get a new name from the feed. In case that fails, its
+// digest is cleared so that the next feed rewrites it.
 func (f feeding) displace(kind iam.FedKind, id iam.ID, fed bool, was, is string) {
 	if memo, known := f.tx.FedRow(kind, id); fed && known {
 		memo.Digest = nil
@@ -127,7 +128,7 @@ func freeName(name string, taken func(string) bool) string {
 	}
 }
 
-// putScope leaves a scope alone that the site has itself under that name, which is all that tokens carry.
+// putScope writes a fed scope, unless the site has its own scope with that name. Tokens carry only the name.
 func (f feeding) putScope(id iam.ID, row iam.FedScope) {
 	if earlier, _ := f.tx.ScopeByName(row.Name); earlier.Fed && earlier.ID != id { // the center has deleted it, and made it again
 		f.removeRow(iam.FedKindScope, earlier.ID)
@@ -144,7 +145,7 @@ func (f feeding) putScope(id iam.ID, row iam.FedScope) {
 	f.tx.PutScope(s)
 }
 
-// since is when a row was made that may be new.
+// since returns created, or the current time for a new row.
 func (f feeding) since(created iam.Time) iam.Time {
 	if created == 0 {
 		return f.m.At

@@ -17,21 +17,20 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// OutcomeLifetime is how long a retry of a command is recognised, in the state's own time.
+// OutcomeLifetime is how long a retry of a command is recognized, in the state's own time.
 const OutcomeLifetime = 10 * time.Minute
 
 // Config is what an FSM is made of.
 type Config struct {
 	Store *store.Store
-	// Committed is called after each transaction with what it changed, before its index is
-	// published. It must not block, and must bear to see a change twice.
+	// Committed receives each transaction's changes before its index is published. It must not block, and must tolerate duplicates.
 	Committed func([]store.Change)
 	// Restored is called when the whole state was replaced.
 	Restored func()
 	// Fatal is told why the node can no longer apply the log, and ends the process. Nothing is
 	// applied after it.
 	Fatal func(error)
-	// Version is the highest command version that it applies; 0: that of this build. Tests make nodes of others.
+	// Version is the highest command version to apply; 0 means this build's. Tests set it to simulate other releases.
 	Version uint64
 }
 
@@ -141,8 +140,8 @@ func CheckSameHistory(state store.Meta, entry *raft.Log) error {
 	return nil
 }
 
-// update commits what fn does. On a full disk it waits for room and does it again: nothing was changed, and
-// what comes of the entries depends on the state alone.
+// update commits fn's changes. If the disk is full, it waits for space and retries. That is safe because the failed attempt changed nothing,
+// and applying entries is deterministic.
 func (f *FSM) update(fn func(*store.Tx) error) ([]store.Change, error) {
 	for {
 		changes, err := f.Store.Update(fn)
@@ -231,7 +230,7 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 	return response, nil
 }
 
-// kills tells whether the outcome of a command is that a session ended because somebody used a copy of what is good once.
+// kills tells whether a command ended a session because a single-use token or code was replayed.
 func kills(value any) bool {
 	switch v := value.(type) {
 	case Rotation:
@@ -242,10 +241,9 @@ func kills(value any) bool {
 	return false
 }
 
-// repeatable tells whether a command can be applied again with the same outcome, so that nothing has to be remembered
-// under its request id. A rotation recognises its repetition by the token that is presented; remembered, its answer
-// would still be given to whoever presents a token that was replaced twice, which is a stolen one. RedeemCode and
-// StartBrowser recognise themselves by the session.
+// repeatable tells whether a command detects retries by itself, so that its outcome need not be stored under the request id. A rotation
+// detects them by the presented token. A stored outcome would also be returned for a token that was replaced twice, and is therefore stolen.
+// RedeemCode and StartBrowser detect retries by the session.
 func repeatable(m Meta, cmd Command, killed bool) bool {
 	switch c := cmd.(type) {
 	case *RotateSession:
@@ -258,9 +256,8 @@ func repeatable(m Meta, cmd Command, killed bool) bool {
 	return false
 }
 
-// denied tells whether a command that is done again has taken something away the first time, where only its
-// outcome says so: a session by an old refresh token, or rights by an import. Whoever asks again must be told no
-// sooner than the first one that this holds everywhere.
+// denied tells whether a stored outcome shows that the command revoked access, after a replayed refresh token or in an import. A retry must
+// then wait for all nodes, just like the first request.
 func denied(cmd Command, past store.Outcome) bool {
 	switch cmd.(type) {
 	case *RotateSession:
@@ -352,7 +349,7 @@ func (f *FSM) Restore(source io.ReadCloser) error {
 	f.Restored()
 	f.hashes.add(meta.Index, meta.Hash)
 	f.publish(meta.Index, meta.Time, meta.Needs)
-	// Its error must not be raft's to see, which would take the restore for failed.
+	// Ignore the error, or raft would treat the restore as failed.
 	_ = source.Close()
 	return nil
 }

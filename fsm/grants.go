@@ -9,8 +9,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Whoever watches the audit log has to see what was given and taken, not only that a row was changed. So a command
-// that changes rights writes an entry of its own type for each kind of them, beside its ordinary one.
+// The audit log must show which permissions were granted and revoked, not only that a row changed. So besides its usual entry, a command
+// writes one for each kind of permission that it changes.
 
 // maxGrants bounds the text of one entry in bytes: a role may hold thousands of scopes.
 const maxGrants = 4000
@@ -34,7 +34,7 @@ func granted(tx *store.Tx, m Meta, kind, target string, changes []string) {
 	})
 }
 
-// difference is what one list has that the other has not, by names and in their order.
+// difference returns the sorted names of the added items (+), followed by those of the removed items (-).
 func difference[T comparable](was, is []T, name func(T) string) []string {
 	var changes []string
 	for _, side := range []struct {
@@ -53,7 +53,7 @@ func difference[T comparable](was, is []T, name func(T) string) []string {
 	return changes
 }
 
-// marked is what a mark that was set or taken away reads like.
+// marked returns +name if a flag was set, and -name if it was cleared.
 func marked(name string, was, is bool) []string {
 	switch {
 	case is && !was:

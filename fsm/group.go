@@ -15,8 +15,8 @@ import (
 // It writes no row of a member. Its value is the iam.Group.
 type PutGroup struct {
 	Group     iam.Group `cbor:"1,keyasint"`
-	IfVersion uint64    `cbor:"2,keyasint,omitempty"` // as of UpdateUser
-	// Posix is as of SetPosix.
+	IfVersion uint64    `cbor:"2,keyasint,omitempty"` // as in UpdateUser
+	// Posix is as in SetPosix.
 	Posix iam.PosixChoice `cbor:"600,keyasint,omitzero"`
 }
 
@@ -157,10 +157,10 @@ func checkGroups(tx *store.Tx, field string, groups []iam.ID) error {
 	return nil
 }
 
-// DeleteGroup removes a group that no client names and that has no groups inside. Invariant: as of PutGroup.
+// DeleteGroup removes a group that no client names and that has no groups inside. Invariant: as in PutGroup.
 type DeleteGroup struct {
 	ID        iam.ID `cbor:"1,keyasint"`
-	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
 // Kind implements Command.
@@ -214,27 +214,27 @@ func noGroup() *iam.Error { return iam.NoSuch("group") }
 // MaxMemberChanges bounds the people whom one ChangeMembers names.
 const MaxMemberChanges = 1000
 
-// maxMemberWork is how many rows a ChangeMembers has changed when it takes no further user. One user may add 1,400.
+// maxMemberWork is the number of changed rows after which ChangeMembers stops. The last user may add another 1,400.
 const maxMemberWork = 650
 
 // ChangeMembers adds people to a group, and then removes others. It passes over those who are gone or need no change, and stops when it
-// has changed many rows. Invariant: as of UpdateUser. Its value is a MembersOutcome.
+// has changed many rows. Invariant: as in UpdateUser. Its value is a MembersOutcome.
 type ChangeMembers struct {
 	Group  iam.ID   `cbor:"1,keyasint"`
 	Add    []iam.ID `cbor:"2,keyasint,omitempty"`
 	Remove []iam.ID `cbor:"3,keyasint,omitempty"`
-	// IfVersion is that of the group which the proposer was allowed to give.
+	// IfVersion is the version of the group against which the proposer's permission was checked.
 	IfVersion uint64 `cbor:"4,keyasint,omitempty"`
 	// Until is when the memberships of Add end, also of those who are members already; 0 = never.
 	Until  iam.Time             `cbor:"360,keyasint,omitempty"`
-	Source iam.MembershipSource `cbor:"361,keyasint,omitempty"` // as of CreateUser
+	Source iam.MembershipSource `cbor:"361,keyasint,omitempty"` // as in CreateUser
 }
 
 func (c *ChangeMembers) needsVersion() uint64 {
 	return withField(c.Until != 0 || c.Source != 0, access.MembershipTermsSince)
 }
 
-// MembersOutcome is what ChangeMembers comes to.
+// MembersOutcome is the result of ChangeMembers.
 type MembersOutcome struct {
 	Added   int `cbor:"1,keyasint,omitempty"`
 	Removed int `cbor:"2,keyasint,omitempty"`

@@ -8,19 +8,18 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// ImportBatch takes over rows of another system together with how far the import has come. Invariant:
-// the cursor moves exactly when the rows are kept, so that no crash loses one or takes it twice; and all
-// that holds for the commands about single rows holds after it: names are unique, links lead somewhere,
-// one administrator remains, and nobody holds a token that says more than the rows do.
+// ImportBatch imports rows from another system and advances the import's cursor. Invariant: rows and cursor are stored atomically, so a
+// crash neither loses nor repeats a row. The invariants of the single-row commands also hold: names are unique, references are valid, one
+// administrator remains, and no token grants more than the rows allow.
 //
-// A row that is the same at its source as when it was imported last is left alone, and so is each part of
-// a row: what was changed here meanwhile stays until the source changes the same. Its value is an ImportOutcome.
+// Rows, and parts of rows, that the source has not changed since the last import are skipped. A local edit therefore stays until the source
+// changes the same part. Its value is an ImportOutcome.
 type ImportBatch struct {
 	Source     string `cbor:"1,keyasint"`
 	After      string `cbor:"2,keyasint"` // the cursor that the import has now
 	Cursor     string `cbor:"3,keyasint"` // and once this batch is kept
 	OnConflict string `cbor:"4,keyasint"` // iam.ConflictSkip, iam.ConflictRename or iam.ConflictFail
-	// Superusers lets rows make superusers and change those that there are.
+	// Superusers allows the batch to create and change superusers.
 	Superusers bool `cbor:"5,keyasint,omitempty"`
 	// Refused is how many rows the proposer had to leave out, for the counts.
 	Refused int `cbor:"6,keyasint,omitempty"`
@@ -40,7 +39,7 @@ type ImportBatch struct {
 	// Blocked are users and clients whose rows are too damaged to tell what access they have.
 	Blocked []BlockedAccount `cbor:"960,keyasint,omitempty"`
 
-	// Rehearsal is of a batch that is only tried: it fits wherever the import stands.
+	// Rehearsal marks a dry run, which skips the cursor check.
 	Rehearsal bool `cbor:"-"`
 }
 
@@ -82,7 +81,7 @@ type ImportedUser struct {
 }
 
 // ImportedClient is a client of another system, of which the scopes are known by their names. The hash
-// of its secret is as of ImportedUser.
+// of its secret is as in ImportedUser.
 type ImportedClient struct {
 	Client iam.Client `cbor:"1,keyasint"`
 	Scopes []string   `cbor:"2,keyasint,omitempty"`
@@ -110,7 +109,7 @@ type ImportOutcome struct {
 	Revoked bool `cbor:"7,keyasint,omitempty"`
 }
 
-// ImportNote tells why a row was refused, or what is not as it came.
+// ImportNote explains why a row was refused, or how it was altered.
 type ImportNote struct {
 	Kind    iam.ImportKind `cbor:"1,keyasint"`
 	ID      iam.ID         `cbor:"2,keyasint"`
@@ -123,8 +122,8 @@ type ImportNote struct {
 // Kind implements Command.
 func (*ImportBatch) Kind() Kind { return kindImportBatch }
 
-// Revokes implements Command. Most batches take nothing away, and a million rows would take far longer if
-// each batch waited for all nodes; ImportOutcome.Denied says of the others that they do.
+// Revokes implements Command. Most batches revoke nothing, and waiting for all nodes after each would slow large imports greatly. A batch
+// that does revoke access sets ImportOutcome.Revoked.
 func (*ImportBatch) Revokes() bool { return false }
 
 func (c *ImportBatch) needsVersion() uint64 {
@@ -166,8 +165,7 @@ func keepsUnknown(hash string) bool { return hash != iam.UnusableHash && iam.Unu
 
 func (c *ImportBatch) event() Event { return Event{"import.batch", c.Source} }
 
-// DryRun tells what would come of a batch, and changes nothing. It looks at the batch alone: what
-// batches before it would have brought is not there.
+// DryRun returns a batch's outcome without storing anything. It does not see the rows of earlier dry runs.
 func DryRun(s *store.Store, now iam.Time, c *ImportBatch) (out ImportOutcome, err error) {
 	if _, err := Encode(Origin{}, now, c); err != nil {
 		return out, err
@@ -197,7 +195,7 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	b := &importing{batch: c, tx: tx, m: m, begun: tx.Changed(), roles: map[string]iam.ID{}, scopes: map[string]iam.ID{}, defaultRoles: defaultRoleCache{}}
 	take := b.take
-	if c.OnConflict == iam.ConflictFail { // what is in the way of a row may be another one of this batch
+	if c.OnConflict == iam.ConflictFail { // a row may conflict with another row of this batch
 		take = func() error { return tx.Attempt(b.take) }
 	}
 	if err := take(); err != nil {
@@ -216,7 +214,7 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 	return b.out, nil
 }
 
-// bulkRows in one batch are a part of many more. Fewer are what a source that is followed has changed.
+// bulkRows is the batch size that suggests a bulk import. Smaller batches are incremental updates.
 const bulkRows = 32
 
 // importing is a batch on its way into the state.
@@ -230,15 +228,14 @@ type importing struct {
 	takesRest bool
 	// givenRole caches roleForImported.
 	givenRole *iam.ID
-	// pending are notes about the row at hand, whose outcome is not known yet.
+	// pending are notes about the current row, whose outcome is not known yet.
 	pending []ImportNote
-	// roles and scopes by name; the zero id is one that there is not.
+	// roles and scopes cache ids by name. The zero id means not found.
 	roles, scopes map[string]iam.ID
 	defaultRoles  defaultRoleCache // a batch writes its roles before its users
 }
 
-// take writes the rows, those at first that others refer to. What is deleted makes room for names. An error
-// refuses the whole batch.
+// take writes the rows in dependency order. Deletions come first, to free their names. An error refuses the whole batch.
 func (b *importing) take() error {
 	for _, key := range b.batch.Deleted {
 		b.delete(key)
@@ -270,8 +267,7 @@ func (b *importing) take() error {
 	return nil
 }
 
-// inTurn takes rows whose names may be in each other's way. One that finds its name taken waits until the
-// others are done, for one of them may give the name up.
+// inTurn imports rows whose names may conflict. A row whose name is taken is retried after the others, which may free the name.
 func inTurn[R any](b *importing, rows []R, take func(row R, last bool) (waits bool, err error)) error {
 	var waiting []R
 	for _, row := range rows {
@@ -292,7 +288,7 @@ func inTurn[R any](b *importing, rows []R, take func(row R, last bool) (waits bo
 	return nil
 }
 
-// note says something about the row at hand.
+// note says something about the current row.
 func (b *importing) note(field, reason string) { b.noteRule("", field, reason) }
 
 // noteRule is note for a cause that programs must recognize.
@@ -303,7 +299,7 @@ func (b *importing) noteRule(rule iam.Rule, field, reason string) {
 	b.pending = append(b.pending, ImportNote{Field: field, Reason: reason, Rule: rule})
 }
 
-// done says what came of the row at hand.
+// done says what came of the current row.
 func (b *importing) done(kind iam.ImportKind, id iam.ID, outcome string) {
 	switch outcome {
 	case iam.ImportCreated:
@@ -325,11 +321,10 @@ func (b *importing) done(kind iam.ImportKind, id iam.ID, outcome string) {
 	b.m.later = b.m.Version >= 2 && b.tx.Changed()-b.begun >= maxWork
 }
 
-// maxWork is how many rows a batch has changed when it leaves sessions to be removed later: each of its rows may end
-// hundreds.
+// maxWork is the number of changed rows after which a batch defers removing sessions. Each imported row may end hundreds.
 const maxWork = 5000
 
-// refuse leaves the row at hand out, for a reason. What was noted of it before does not matter then.
+// refuse skips the current row, and replaces its pending notes with the reason.
 func (b *importing) refuse(kind iam.ImportKind, id iam.ID, field, reason string) {
 	b.refuseByRule(kind, id, "", field, reason)
 }
@@ -363,7 +358,7 @@ func goneHere(m Meta) string {
 		"this row was imported earlier and then deleted in Keystone. Keystone does not bring it back unless you start a new import, with another --name")
 }
 
-// named finds the rows of those names, and says which there are not.
+// named resolves names to ids, and adds a note about unknown names.
 func (b *importing) named(field, what string, names []string, cache map[string]iam.ID, find func(string) (iam.ID, bool)) (found []iam.ID, all bool) {
 	var missing []string
 	for _, name := range names {
@@ -379,7 +374,7 @@ func (b *importing) named(field, what string, names []string, cache map[string]i
 		}
 	}
 	if len(missing) > 0 {
-		const most = 5 // an answer must not be many times as long as its question
+		const most = 5 // keeps the response from being much larger than the request
 		more := ""
 		if len(missing) > most {
 			missing, more = missing[:most], " and more"
@@ -406,8 +401,7 @@ func (b *importing) rolesNamed(names []string) (found []iam.ID, all bool) {
 	})
 }
 
-// ForgetImport forgets how far an import has come, so that it can begin again. What its rows were like stays
-// remembered: they are compared, and not written anew.
+// ForgetImport deletes an import's progress, so that it can start over. The rows' digests stay, so unchanged rows are not rewritten.
 type ForgetImport struct {
 	Source string `cbor:"1,keyasint"`
 }

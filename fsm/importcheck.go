@@ -34,7 +34,7 @@ func (c *ImportBatch) Validate() error {
 		}
 	}
 	switch {
-	case c.Cursor == "" && c.After != "": // both are where a batch is the first part of a larger one
+	case c.Cursor == "" && c.After != "": // both are empty in the early parts of a first batch that was split
 		return iam.Invalid("cursor", "must not be empty")
 	case c.OnConflict != iam.ConflictSkip && c.OnConflict != iam.ConflictRename && c.OnConflict != iam.ConflictFail:
 		return iam.Invalid("on_conflict", "must be skip, rename or fail")
@@ -200,8 +200,7 @@ func checkImportedHash(field, hash string, digest []byte) error {
 	return iam.CheckText(field, hash, iam.MaxHashLength)
 }
 
-// checkLinks bounds names. One that nothing here can have leads nowhere, which is noted and no reason to
-// leave the row out.
+// checkLinks checks only that the names are text of limited length. An unknown name gets a note later, and does not refuse the row.
 func checkLinks(field string, names []string) error {
 	for _, name := range names {
 		if err := iam.CheckText(field, name, 100); err != nil {

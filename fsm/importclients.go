@@ -15,8 +15,7 @@ const (
 	partScopes // of a role
 )
 
-// scope takes a scope. One of its name that is here already is the same one, for tokens and links know
-// scopes by their names.
+// scope imports a scope. It is merged with a local scope of the same name, because tokens and references identify scopes by name.
 func (b *importing) scope(s iam.Scope) {
 	if !b.makeRoomForScope(s) {
 		return
@@ -71,7 +70,7 @@ func (b *importing) scope(s iam.Scope) {
 	b.done(iam.ImportScope, s.ID, outcome)
 }
 
-// adopt says which row here belongs to that of the source. One that was here before the import is not its to delete.
+// adopt maps a source row to its local row. A row that existed before the import is marked Adopted, so the import can't delete it.
 func adopt(rec iam.Imported, kind iam.ImportKind, id, here iam.ID, known, exists bool) iam.Imported {
 	if !known || exists && rec.Local() != here {
 		rec = iam.Imported{Adopted: exists}
@@ -83,7 +82,7 @@ func adopt(rec iam.Imported, kind iam.ImportKind, id, here iam.ID, known, exists
 	return rec
 }
 
-// worded is a text of the source, of which none at all does not take the place of one that was here before.
+// worded returns the source's text. On a row's first import, an empty text does not replace the local one.
 func worded(theirs, here string, known bool) string {
 	if theirs == "" && !known {
 		return here
@@ -115,9 +114,8 @@ func (b *importing) times(created, updated, hereCreated, hereUpdated iam.Time) (
 	return created, max(updated, hereUpdated)
 }
 
-// role takes a role. One of its name that is here already is the same one. The list of the source decides
-// which scopes it has, except that the roles which every cluster begins with lose none: nobody could
-// administer the cluster that took the role admin of a system that knows nothing of Keystone's scopes.
+// role imports a role, and merges it with a local role of the same name. The source decides its scopes, except that the cluster's initial
+// roles lose none. Otherwise an admin role from a system without Keystone's scopes would leave nobody able to administer the cluster.
 func (b *importing) role(row ImportedRole) {
 	r := row.Role
 	p := &columnGroups{grow: b.m.Version >= 2}
@@ -226,7 +224,7 @@ func partsOfClient(row ImportedClient) *columnGroups {
 	return p
 }
 
-// client takes a client. It waits if its client_id is another's and this is not the last chance.
+// client imports a client. If its client_id is taken and last is false, it waits for a retry; see inTurn.
 func (b *importing) client(row ImportedClient, last bool) (waits bool, err error) {
 	sent, p, id := row, partsOfClient(row), row.Client.ID
 	p.grow = b.m.Version >= 2
@@ -386,7 +384,7 @@ func (b *importing) changedClient(c, source iam.Client, p *columnGroups, was []b
 	return c
 }
 
-// takesSecret tells whether the source has another secret that is of use. One that was made here stays: programs present it already.
+// takesSecret tells whether to import the source's secret. A secret that was created here stays, because programs already use it.
 func (b *importing) takesSecret(here, source iam.Client, changed bool, marks []byte) bool {
 	switch {
 	case b.mends(here.SecretHash, source.SecretHash):
@@ -421,7 +419,7 @@ func (b *importing) dropLeakedSecrets(old iam.Client, c *iam.Client) {
 	}
 }
 
-// putClient writes the client and takes back what the old one held and this one does not.
+// putClient writes the client, and revokes the access that it has lost.
 func (b *importing) putClient(old, c iam.Client, exists bool) (outcome string) {
 	c.Version = old.Version
 	outcome = outcomeOf(exists, bytes.Equal(store.Encode(&old), store.Encode(&c)))
@@ -429,7 +427,7 @@ func (b *importing) putClient(old, c iam.Client, exists bool) (outcome string) {
 	case outcome == iam.ImportUnchanged:
 		return outcome
 	case !exists:
-		c.Generation, c.SessionsFrom = b.m.Index, b.m.Index // as of CreateClient
+		c.Generation, c.SessionsFrom = b.m.Index, b.m.Index // as in CreateClient
 	case c.ClientID != old.ClientID: // tokens know the client by that name
 		removeClient(b.tx, b.m, old)
 		c.Generation, c.SessionsFrom = b.m.Index, b.m.Index

@@ -6,7 +6,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// maxDetached bounds from how many rows one deletion takes what is deleted.
+// maxDetached limits the rows from which a deleted scope or role is removed.
 const maxDetached = 100
 
 // keptHere begins the note about a deletion that was not carried out. The reason follows.
@@ -62,7 +62,7 @@ func (b *importing) exists(key ImportedKey) (exists bool) {
 	return exists
 }
 
-// remove deletes a row that there is, with the links to it as the source's database does, or says why not.
+// remove deletes an existing row and, like the source's database, the references to it. If it can't, it returns the reason.
 func (b *importing) remove(key ImportedKey) (reason string) {
 	if reason = b.keptByFeed(key); reason != "" {
 		return reason

@@ -9,11 +9,11 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// markBytes is how much is remembered of a part's digest. Two values of one part in one row that share
-// it come once in 2^48, and nothing but a change that goes unnoticed would follow.
+// markBytes is the length of a mark, the truncated digest of one part of a row. A collision has a chance of 1 in 2^48, and would only cause
+// a change to be missed.
 const markBytes = 6
 
-// columnGroups are the parts of a row as its source has it, of which each is compared by itself.
+// columnGroups holds the marks of a source row's parts. Each part is compared separately.
 type columnGroups struct {
 	marks []byte
 	buf   []byte
@@ -39,8 +39,8 @@ func (p *columnGroups) forget(part int) {
 	}
 }
 
-// changed tells whether a part is another than it was. One that was never marked, because the version that imported the row did
-// not know it, has not changed: else a new part would undo whatever was changed here since.
+// changed tells whether a part differs from the last import. A part that the earlier version did not mark counts as unchanged, or adding a
+// new part would overwrite local edits.
 func (p *columnGroups) changed(was []byte, part int) bool {
 	from, to := part*markBytes, (part+1)*markBytes
 	if p.grow && len(was) > 0 {

@@ -14,7 +14,7 @@ const (
 	heldByFeed = "Users, roles or clients from the main cluster still use it"
 )
 
-// refusesFed leaves the row at hand out if the one that it would change is fed.
+// refusesFed leaves the current row out if the one that it would change is fed.
 func (b *importing) refusesFed(kind iam.ImportKind, id iam.ID, fed bool) bool {
 	if fed {
 		b.refuse(kind, id, "id", fedHere)

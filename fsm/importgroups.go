@@ -57,7 +57,7 @@ const (
 	groupSourcePart
 )
 
-// group takes a group. One of its name that is here already is the same one.
+// group imports a group, and merges it with a local group of the same name.
 func (b *importing) group(row ImportedGroup) {
 	theirs, p := row.Group, &columnGroups{grow: true}
 	p.add(theirs.Name)

@@ -39,7 +39,7 @@ func partsOfUser(row ImportedUser) *columnGroups {
 	return p
 }
 
-// user takes a user. It waits if its name is another's and this is not the last chance.
+// user imports a user. If a name is taken and last is false, it waits for a retry; see inTurn.
 func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	sent := row
 	refuseByRule := func(rule iam.Rule, field, reason string) (bool, error) {
@@ -79,7 +79,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 		return refuseByRule(iam.RuleTaken, fieldFactors, "one of the passkeys belongs to another user in Keystone")
 	}
 	if _, taken := b.tx.ClientByClientID(id.String()); taken && !exists {
-		// Whoever reads the subject of a token must not take a program for a person.
+		// A token's subject must not be able to mean both a client and a user.
 		return refuse("id", b.m.wording("is the client_id of a client",
 			"this user's id is the same as the client_id of an existing client. They must differ, or tokens for the two would have the same subject"))
 	}
@@ -202,7 +202,7 @@ func (b *importing) changedUser(u, source iam.User, changed func(part int) bool)
 	if changed(userRoles) {
 		u.Roles = source.Roles
 	} else {
-		b.pending = nil // of roles that there are not, which was said when they came
+		b.pending = nil // unknown roles were already reported when they first arrived
 	}
 	u.ExternalID, u.CreatedAt = cmp.Or(source.ExternalID, u.ExternalID), cmp.Or(source.CreatedAt, u.CreatedAt)
 	u.LockedUntil, u.LastLogin, u.UpdatedAt = max(u.LockedUntil, source.LockedUntil), max(u.LastLogin, source.LastLogin), max(u.UpdatedAt, source.UpdatedAt)
@@ -220,8 +220,8 @@ func (b *importing) firstPassword(u *iam.User, rec *iam.Imported) {
 	}
 }
 
-// password decides between the password that the source has and the one here, which stays where it is the
-// newer one, and where the source has not changed its own: a login may have made another hash of the same.
+// password chooses between the source's password and the local one. The local one stays if it is newer, or if the source's is unchanged: the
+// hashes may differ only because a login has rehashed the password.
 func (b *importing) password(u *iam.User, source, old iam.User, changed bool, rec *iam.Imported) {
 	theirs, when := source.PasswordHash, source.PasswordChangedAt
 	if b.mends(old.PasswordHash, theirs) {
@@ -278,8 +278,8 @@ func (b *importing) unusable(hash string) bool {
 	return hash == iam.UnusableHash || b.m.Version >= 2 && iam.Unusable(hash)
 }
 
-// mends tells whether a hash is better than the one here, which nobody can verify. It may be the same that came before,
-// when its form was not known.
+// mends tells whether the source's hash should replace an unusable local one. The same hash may have been sent before its format was
+// supported.
 func (b *importing) mends(here, theirs string) bool {
 	return b.m.Version >= 2 && iam.Unusable(here) && theirs != here && theirs != iam.UnusableHash
 }
@@ -316,8 +316,7 @@ func (b *importing) settleNames(u *iam.User, old iam.User, last bool) (waits boo
 	return false, refused, nil
 }
 
-// conflict does with a row whose name is another's what the import was told to do with such rows: it returns
-// another name, or why the row is left out, or the error that refuses the batch.
+// conflict applies OnConflict to a row whose name is taken. It returns a new name, a reason to skip the row, or an error for the batch.
 func (b *importing) conflict(kind iam.ImportKind, id iam.ID, field, what string, other func() string) (renamed string, refused iam.FieldError, err error) {
 	switch b.batch.OnConflict {
 	case iam.ConflictFail:
@@ -334,8 +333,7 @@ func (b *importing) conflict(kind iam.ImportKind, id iam.ID, field, what string,
 	return "", iam.FieldError{Field: field, Message: "the " + what + " belongs to another " + kind.String(), Rule: iam.RuleTaken}, nil
 }
 
-// suffixes are endings that make a name of its own for a row, from the short to the one that is unique. The
-// end of an id tells rows apart also where ids begin with a time.
+// suffixes returns suffixes for renaming a row, from the shortest to the full id. It uses the id's end, because ids may begin with a time.
 func suffixes(id iam.ID) []string {
 	digits := strings.ReplaceAll(id.String(), "-", "")
 	return []string{digits[24:], digits[20:], digits}
@@ -369,7 +367,7 @@ func cutRunes(s string, most int) string {
 	return s
 }
 
-// putUser writes the user and takes back what the old one held and this one does not.
+// putUser writes the user, and revokes the access that they have lost.
 func (b *importing) putUser(old, u iam.User, exists bool) (outcome string) {
 	outcome = iam.ImportCreated
 	if exists {

@@ -20,7 +20,7 @@ func (b *importing) samePosix(owner iam.ID, theirs iam.PosixChoice) bool {
 	return p.SourceMark == theirs.Mark()
 }
 
-// takePosix gives the row at hand the identity that it has at the source, and returns the row's outcome. A name or number that is
+// takePosix gives the current row the identity that it has at the source, and returns the row's outcome. A name or number that is
 // refused does not keep the row out, because a person who was disabled at the source must still be disabled here.
 func (b *importing) takePosix(owner posixOwner, theirs iam.PosixChoice, outcome string) string {
 	if theirs.IsZero() {

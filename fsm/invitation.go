@@ -112,7 +112,7 @@ type Newcomer struct {
 // Kind implements Command.
 func (*AcceptInvitation) Kind() Kind { return kindAcceptInvitation }
 
-// Revokes implements Command, as of ChangeMembers.
+// Revokes implements Command, as in ChangeMembers.
 func (c *AcceptInvitation) Revokes() bool { return c.Newcomer == nil }
 
 func (c *AcceptInvitation) event() Event {

@@ -8,10 +8,9 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// AddKey publishes a signing key. Invariant: a kid names one key for ever; a key that signs no more
-// verifies until the last token that it signed has expired, and is then forgotten. The secret of the
-// compatible mode, which is given and not made, may come back to sign while it still verifies: a
-// change of algorithm can be taken back.
+// AddKey publishes a signing key. Invariant: a kid always names the same key; a retired key verifies until its last token has expired, and
+// is then deleted. The compatible mode's secret is configured rather than generated. It may sign again while it still verifies, so that a
+// change of algorithm can be undone.
 type AddKey struct {
 	Key iam.Key `cbor:"1,keyasint"`
 	// RevokeOthers forgets every other key at once, for when one was stolen: whatever they signed is dead.
@@ -53,7 +52,7 @@ func (c *AddKey) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	old := slices.DeleteFunc(tx.Keys(), func(other iam.Key) bool { return other.ID == k.ID })
 	if c.RevokeOthers {
-		// Deleted, and not ended at a time: on a node whose clock is behind, that would be later.
+		// Delete the keys instead of expiring them, which would take effect late on a node whose clock is behind.
 		for _, other := range old {
 			tx.DeleteKey(other.ID)
 		}
@@ -62,7 +61,7 @@ func (c *AddKey) apply(tx *store.Tx, m Meta) (any, error) {
 	old = slices.DeleteFunc(old, func(other iam.Key) bool { return !follows(k, other) })
 	for _, other := range old {
 		// Two proposers may plan at the same time. The key that came last must sign last, or one
-		// that is forgotten soon would sign for ever.
+		// that is forgotten soon would sign forever.
 		k.SignFrom = max(k.SignFrom, other.SignFrom+1)
 	}
 	for _, old := range old {
@@ -75,8 +74,7 @@ func (c *AddKey) apply(tx *store.Tx, m Meta) (any, error) {
 	return nil, nil
 }
 
-// follows tells whether a key takes the place of another one: those that sign for everybody follow each other, and so
-// do those that are there for one algorithm.
+// follows tells whether k succeeds other. Default keys succeed each other, and so do Beside keys with the same algorithm.
 func follows(k, other iam.Key) bool {
 	return k.Beside == other.Beside && (!k.Beside || k.Algorithm == other.Algorithm)
 }

@@ -8,9 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// RedeemLegacy makes a session of a refresh token of another system. Invariant: such a token is good once,
-// of however many nodes it is asked for at a time, and of an active user who has not been logged out since
-// it was issued. Its value is the iam.Session.
+// RedeemLegacy exchanges an imported refresh token for a session. Invariant: the token works once, even if several nodes receive it at once,
+// and only for an active user who has not been signed out since it was issued. Its value is the iam.Session.
 type RedeemLegacy struct {
 	ID iam.ID `cbor:"1,keyasint"` // of the iam.LegacySession
 	// TokenHash is the hash against which the token was verified. Another row under the same id, which a
@@ -67,8 +66,8 @@ func (c *RedeemLegacy) apply(tx *store.Tx, m Meta) (any, error) {
 	return openSession(tx, m, s), nil
 }
 
-// outlived tells whether everything of the user, or of the whole cluster, was taken back after the token was
-// issued: an import that was under way may have brought it only then.
+// outlived tells whether all tokens of the user or the cluster were revoked after this one was issued. A running import may have delivered
+// it after the revocation.
 func outlived(tx *store.Tx, s iam.LegacySession) bool {
 	if e, raised := tx.Epoch(); raised && s.IssuedAt <= e.At {
 		return true
@@ -82,8 +81,8 @@ func outlived(tx *store.Tx, s iam.LegacySession) bool {
 type EndLegacy struct {
 	User iam.ID `cbor:"1,keyasint"`
 	ID   iam.ID `cbor:"2,keyasint,omitzero"`
-	// Jti is the access token of the other system with which the user logs out. It does not say which of
-	// the refresh tokens came with it, and a logout that leaves that one alive is none: so all go.
+	// Jti identifies the other system's access token with which the user logs out. The logout must end the matching refresh token, but the
+	// access token does not identify it, so all of them are revoked.
 	Jti string `cbor:"3,keyasint,omitempty"`
 }
 

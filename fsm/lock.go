@@ -11,7 +11,7 @@ import (
 type LockUser struct {
 	ID    iam.ID   `cbor:"1,keyasint"`
 	Until iam.Time `cbor:"2,keyasint"`
-	// IfVersion is as of UpdateUser. Locks are proposed in the background, and must not undo an unlock or a reset that overtook them.
+	// IfVersion is as in UpdateUser. Locks are proposed in the background, and must not undo an unlock or a reset that overtook them.
 	IfVersion uint64 `cbor:"3,keyasint,omitempty"`
 }
 

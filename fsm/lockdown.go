@@ -6,9 +6,9 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// LockDownUser takes everything from a user at once, for an account in the wrong hands: it is disabled, its
-// sessions end, and nothing that was issued to it or sent to its mailbox is good any more. What it has made for
-// others ends too, see endMadeCredentials; done again it only goes on with that. The last administrator is no exception: the operator can make another one. Its value is the number of sessions that ended.
+// LockDownUser disables a compromised account, ends its sessions, and voids everything that was issued or emailed to it. Credentials that it
+// created for others end too, and repeating the command continues that work; see endMadeCredentials. Even the last administrator can be
+// locked down, because the operator can create another. Its value is the number of sessions that ended.
 type LockDownUser struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }
@@ -53,9 +53,8 @@ func (c *LockDownUser) apply(tx *store.Tx, m Meta) (any, error) {
 	return ended, nil
 }
 
-// LockDownClient takes everything from a program at once: it is disabled, and neither its own tokens nor
-// those that were issued through it are good any more, nor can any session that was opened through it be
-// refreshed. What it has made for others ends as in LockDownUser, and no client gets its secrets again. Its value is the number of sessions that ended.
+// LockDownClient disables a compromised client, and revokes all tokens and sessions issued to it or through it. Credentials that it created
+// for others end as in LockDownUser, and no client can reuse its secrets. Its value is the number of sessions that ended.
 type LockDownClient struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }

@@ -5,8 +5,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// PutLook replaces how the hosted pages look for a client, or for all others. Without a colour and a logo it is as if nothing
-// had been set.
+// PutLook sets the branding of the hosted pages for one client, or the default branding. An empty color and logo remove it.
 type PutLook struct {
 	Look iam.Look `cbor:"1,keyasint"`
 }

@@ -97,7 +97,7 @@ func NewCallers(c Config) *Callers {
 	return &Callers{config: c, streams: map[string]*stream{}, conduct: newConduct(c)}
 }
 
-// Restarted says that this node may have granted leases before it started, which can be in use until then. It confirms nothing before.
+// Restarted records that leases granted before a restart may be in use until the given time. The node confirms nothing before then.
 func (c *Callers) Restarted(until Stamp) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -233,8 +233,8 @@ func merge(notices []published, complete bool) (all Notice) {
 
 func (s *stream) leased(now Stamp) bool { return now < max(s.until, s.earlier) }
 
-// knows returns the last notice that the caller has applied whenever it answers from its cache, and when that is no longer a limit.
-// The latest lease is of no use to the caller without the notices that came with it.
+// knows returns the last notice that the caller's cached answers are sure to reflect, and the end of the lease that sets this bound. The
+// caller can't use its latest lease without applying the notices that came with it.
 func (s *stream) knows(now Stamp) (index uint64, until Stamp) {
 	switch {
 	case now < s.earlier:

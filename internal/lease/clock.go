@@ -3,24 +3,21 @@ package lease
 import "time"
 
 const (
-	// MaxApart is by how much the time of day of two nodes may differ. Beyond that one of them would take expired
-	// tokens for good ones, or good ones for expired.
+	// MaxApart is the largest allowed clock skew between two nodes. Beyond it, one would accept expired tokens or reject valid ones.
 	MaxApart = 2 * time.Second
 	// WarnApart is the difference from which operators are warned. A cheap clock needs several hours from there to MaxApart.
 	WarnApart = MaxApart / 4
-	// maxSlew is what a time server may correct between two looks without anybody being asked.
+	// maxSlew is the largest clock correction between two calls of Watch that needs no agreement from other nodes.
 	maxSlew = 250 * time.Millisecond
 )
 
-// Day returns the time of day that the node goes by, since 1970. It follows the machine's clock as long as that runs
-// evenly. When that one jumps, Day goes on as before until the other nodes agree with the new time: no answer depends on
-// a clock that was just set wrong.
+// Day returns the node's wall-clock time, since 1970. It follows the system clock, but ignores a jump until the other nodes agree with the
+// new time. That way, no answer depends on a clock that was just set wrong.
 func (l *Lease) Day(now Stamp) time.Duration {
 	return time.Duration(l.offset.Load()) + time.Duration(now)
 }
 
-// Watch follows the machine's clock, which shows day. When that one has jumped since the last call, the lease ends, as
-// after Drop, and Watch returns by how much.
+// Watch tracks the system clock, which reads day. If the clock has jumped since the last call, it drops the lease and returns the jump.
 func (l *Lease) Watch(now Stamp, day time.Duration) (jump time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -38,8 +35,7 @@ func (l *Lease) Watch(now Stamp, day time.Duration) (jump time.Duration) {
 	return 0
 }
 
-// Claim returns the time of day to compare with that of the others: the one that the node goes by, or the machine's
-// where that has jumped and is to be agreed with.
+// Claim returns the wall-clock time to compare with other nodes: Day, or the system clock's time while a jump is unconfirmed.
 func (l *Lease) Claim(now Stamp, day time.Duration) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,8 +45,7 @@ func (l *Lease) Claim(now Stamp, day time.Duration) time.Duration {
 	return l.Day(now)
 }
 
-// Agree takes over the time that the machine's clock showed at a moment, because the others had the same. It returns
-// false when that clock has jumped since.
+// Agree adopts a reading of the system clock that other nodes have confirmed. It returns false if the clock has jumped since.
 func (l *Lease) Agree(at Stamp, day time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -73,7 +68,7 @@ func (l *Lease) follow(at Stamp, day time.Duration) {
 	l.jumped = 0
 }
 
-// compare notes whether the time of day of a node that has just asked for a lease is this machine's.
+// compare records whether the member's wall clock is too far from ours.
 func (m *member) compare(ours, theirs time.Duration) {
 	if theirs != 0 { // a node of an earlier version does not say it
 		m.apart = Apart(ours, theirs)

@@ -105,7 +105,7 @@ func (c *conduct) pauses(now Stamp, who Caller) bool {
 	r := c.callers[name]
 	if r == nil {
 		if len(c.callers) >= MaxCallers {
-			return true // there is no room to follow it, so its client answers for it
+			return true // no room to track the caller, so count it against its client
 		}
 		r = &callerRecord{}
 		c.callers[name] = r

@@ -1,13 +1,12 @@
-// Package lease decides how long a node may answer from its own state, and when the leader may say
-// that something is gone everywhere.
+// Package lease decides how long a node may answer from its own state, and when the leader may report that a revocation is in force on all
+// nodes.
 //
-// A node that holds a lease answers alone. The leader gives leases, for a second at most, and before
-// it confirms that something was taken away it hears from every node that it knows, or waits until
-// the node's lease is over. A node that is cut off has no lease soon, and says so instead of guessing.
+// A node that holds a lease answers without asking others. The leader grants leases for at most Config.Length. Before it confirms a
+// revocation, it waits until every node has acknowledged it or has lost its lease. A partitioned node soon loses its lease, and says so
+// instead of guessing.
 //
-// A node passes its lease on to callers, which cache introspection answers. It confirms a change only
-// when they have acknowledged it or lost their leases: see Callers.
+// A node passes its lease on to callers, which cache introspection answers. It confirms a change only when they have acknowledged it or lost
+// their leases: see Callers.
 //
-// The package knows neither Raft nor a network nor the time: its callers hand in terms, messages and
-// the clock, and so does a simulation that tries to break it.
+// The package does not depend on Raft, the network or a clock. Terms, messages and times are passed in, so a simulation can test it.
 package lease

@@ -12,8 +12,7 @@ type Member struct {
 	Voter bool
 }
 
-// Grants is what the leader knows of the leases of all others, and of its own right to give any. It is
-// safe for concurrent use.
+// Grants is the leader's record of the leases that it has granted, and of its own right to grant them. It is safe for concurrent use.
 type Grants struct {
 	config Config
 	self   string
@@ -21,7 +20,7 @@ type Grants struct {
 	mu      sync.Mutex
 	term    uint64 // that this node leads; 0: none
 	ready   bool   // this node has applied all that earlier leaders have committed
-	before  Stamp  // whatever an earlier leader has given is over by then
+	before  Stamp  // all leases from earlier leaders have expired by then
 	trusted Stamp  // no stamp from before counts; see Distrust
 	members map[string]*member
 }
@@ -41,13 +40,12 @@ type grant struct {
 	until    Stamp
 }
 
-// NewGrants returns the books of a node that does not lead yet.
+// NewGrants returns the record of a node that does not lead yet.
 func NewGrants(c Config, self string) *Grants {
 	return &Grants{config: c, self: self, members: map[string]*member{}}
 }
 
-// Lead begins a term. Leases of earlier leaders may be in use, of which this one knows nothing but that
-// they are over after one length.
+// Lead begins a term. Unknown leases from earlier leaders may still be in use for up to one lease length.
 func (g *Grants) Lead(term uint64, now Stamp) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -71,17 +69,16 @@ func (g *Grants) Leads(term uint64) bool {
 
 func (g *Grants) leads(term uint64) bool { return g.ready && g.term == term && term != 0 }
 
-// Distrust forgets what the clock was used for to this node's own advantage, after it has jumped: no stamp
-// from before counts, also of those that are still under way.
+// Distrust is called after a clock jump. Earlier stamps, including those in flight, no longer count toward the leader's own lease.
 func (g *Grants) Distrust(now Stamp) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.trusted = now
 }
 
-// Renew answers a request of a node, which must be one of a configuration that is committed: an
-// election could undo it otherwise, and the next leader would not know whom to wait for. The lease that
-// is given never outlasts this node's own, and none is given to a node whose time of day is not day, which is what Lease.Claim says here.
+// Renew answers a node's lease request. The node must be in a committed configuration: otherwise an election could undo its membership, and
+// the next leader would not wait for it. The lease never outlasts the leader's own. A node gets no lease if its clock is too far from day,
+// which is the leader's Lease.Claim.
 func (g *Grants) Renew(now Stamp, day time.Duration, from string, r Request, applied uint64, all []Member) (Reply, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -91,7 +88,7 @@ func (g *Grants) Renew(now Stamp, day time.Duration, from string, r Request, app
 	m := g.member(from)
 	m.echo, m.aware = max(m.echo, r.Echo), max(m.aware, r.Applied)
 	m.compare(day, r.Day)
-	// A node that was killed may have lost what it had applied, while the books say that it is aware of it.
+	// A node that was killed may have lost entries that it had already acknowledged.
 	required := max(applied, m.aware)
 	reply := Reply{Term: g.term, Sent: r.Sent, Stamp: now, Required: required, Day: day}
 	lasts := min(g.config.Length, now.Until(g.own(now, all)))
@@ -103,9 +100,8 @@ func (g *Grants) Renew(now Stamp, day time.Duration, from string, r Request, app
 	return reply, true
 }
 
-// Own is until when this node may answer as the leader of that term. It rests on what a majority of the
-// voters has sent back: as of then none of them had voted for another. Those whose time of day is another one do not
-// count, so a leader whose clock was set wrong finds no majority.
+// Own returns the end of the leader's own lease. It counts from the latest stamp that a majority of voters has echoed, when none of them had
+// voted for another leader. Voters with clock skew don't count, so a leader with a wrong clock finds no majority.
 func (g *Grants) Own(term uint64, now Stamp, all []Member) (until Stamp, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -147,7 +143,7 @@ func (g *Grants) own(now Stamp, all []Member) Stamp {
 	return oldest.Plus(g.config.Length)
 }
 
-// Acknowledge notes that a node answers by nothing older than index in this term.
+// Acknowledge records that, in this term, a node's answers reflect the log at least up to index.
 func (g *Grants) Acknowledge(term uint64, from string, index uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -157,14 +153,14 @@ func (g *Grants) Acknowledge(term uint64, from string, index uint64) {
 	}
 }
 
-// Waiting is a node that may still answer by what is older than an index.
+// Waiting is a node that may still answer from state older than an index.
 type Waiting struct {
 	ID    string
 	Until Stamp // it cannot after this
 }
 
-// Unaware returns who may still answer by what is older than index. When nobody may, what the log entry
-// there took away is gone everywhere. It returns false when this node does not lead the term.
+// Unaware returns the nodes that may still answer from state older than index. If there are none, a revocation at that index is in force
+// everywhere. It returns false if this node does not lead the term.
 func (g *Grants) Unaware(term uint64, now Stamp, index uint64, all []Member) (waiting []Waiting, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -197,8 +193,8 @@ func (g *Grants) Confirmed(index uint64, all []Member) int {
 	return count
 }
 
-// Bar gives a node no lease any more, because it is about to leave the cluster, and returns when it has
-// none: nobody waits for a node that is no member.
+// Bar stops granting leases to a node that is about to be removed, and returns when its last lease ends. That must happen before the
+// removal, because revocations wait only for members.
 func (g *Grants) Bar(term uint64, node string) (until Stamp, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -226,7 +222,7 @@ func (g *Grants) member(id string) *member {
 	return m
 }
 
-// until is when the node can no longer answer by what is older than index.
+// until returns when the node can no longer answer from state older than index.
 func (m *member) until(index uint64, before Stamp) Stamp {
 	until := before
 	for _, g := range m.given {
@@ -237,11 +233,11 @@ func (m *member) until(index uint64, before Stamp) Stamp {
 	return until
 }
 
-// maxGrants bounds what is kept of one node, which has some six in use when all is well.
+// maxGrants limits the grants recorded per node. A healthy node has about six.
 const maxGrants = 64
 
-// record keeps the grants that may be in use, one for each required index. Where there are too many the
-// last one stands for those after it too: its required index is the lower one, so more is waited for.
+// record keeps one unexpired grant per required index. At maxGrants, it extends the last grant instead. That is safe, because the lower
+// required index only makes revocations wait longer.
 func (m *member) record(now Stamp, g grant) {
 	m.given = slices.DeleteFunc(m.given, func(old grant) bool { return old.until <= now })
 	for i := range m.given {

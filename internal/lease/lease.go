@@ -23,8 +23,7 @@ type Config struct {
 	// Length is how long a lease lasts at most. A node that is cut off answers for so long, and a
 	// revocation waits for so long where a node cannot be reached.
 	Length time.Duration `cbor:"1,keyasint"`
-	// Margin is by how much, as a part of one, the clocks of two nodes may differ in rate. The leader
-	// counts each lease that it gives as longer by it.
+	// Margin is the fraction by which the clock rates of two nodes may differ. The leader counts each lease as that much longer.
 	Margin float64 `cbor:"2,keyasint"`
 }
 
@@ -50,17 +49,17 @@ func (c Config) Check() error {
 // Renewal is how often a lease is renewed: four may be lost before it ends.
 func (c Config) Renewal() time.Duration { return c.Length / 5 }
 
-// AtMost is how long a lease that is given now may last by the clock of who gives it.
+// AtMost returns the longest that a lease can last by the granting node's clock.
 func (c Config) AtMost(lasts time.Duration) time.Duration {
 	return lasts + time.Duration(float64(lasts)*c.Margin)
 }
 
-// AtLeast is how long the holder of a lease may count, so that it is over by the clock of the granting node after lasts.
+// AtLeast returns how long the holder may use a lease that must end within lasts by the granting node's clock.
 func (c Config) AtLeast(lasts time.Duration) time.Duration {
 	return time.Duration(float64(lasts) / (1 + c.Margin))
 }
 
-// Request is what a node asks the leader for a lease with.
+// Request asks the leader for a lease.
 type Request struct {
 	Term    uint64 `cbor:"1,keyasint"` // the node's, read after Echo
 	Sent    Stamp  `cbor:"2,keyasint"` // by the node's clock
@@ -70,14 +69,14 @@ type Request struct {
 	Day time.Duration `cbor:"5,keyasint,omitempty"`
 }
 
-// Reply is the leader's.
+// Reply is the leader's answer to a Request.
 type Reply struct {
 	Term     uint64        `cbor:"1,keyasint"`
 	Sent     Stamp         `cbor:"2,keyasint"` // as in the Request
 	Stamp    Stamp         `cbor:"3,keyasint"` // by the leader's clock
 	Lasts    time.Duration `cbor:"4,keyasint"` // from Sent on; 0: there is no lease now
 	Required uint64        `cbor:"5,keyasint"` // the lease counts once the node has applied the log up to here
-	// Day is the leader's time of day. A node whose own is more than MostApart off gets no lease.
+	// Day is the leader's wall-clock time. A node whose clock differs by more than MaxApart gets no lease.
 	Day time.Duration `cbor:"6,keyasint,omitempty"`
 	// ReadOnly says that nothing can be written, for most disks are full.
 	ReadOnly bool `cbor:"7,keyasint,omitempty"`
@@ -123,8 +122,8 @@ func (t *terms) valid(now Stamp, term, applied uint64) bool {
 	return t != nil && t.term == term && now < t.until && applied >= t.required
 }
 
-// Ask makes the request for a renewal; day is what Claim says. The term is read after the echo is taken: the other way round
-// the leader could take an old node's word for a vote that it has given to another since.
+// Ask builds a renewal request; day comes from Claim. The term must be read after the echo. Otherwise the leader could count the echo as
+// support from a node that has already voted for another leader.
 func (l *Lease) Ask(now Stamp, day time.Duration, term func() uint64, applied uint64) Request {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -136,9 +135,8 @@ func (l *Lease) Ask(now Stamp, day time.Duration, term func() uint64, applied ui
 	return r
 }
 
-// Take follows the leader's reply; day is the time of day in the request. It tells whether the node holds a lease by
-// it. The lease counts from when the node asked, by its own clock: a reply that was long under way must not make it
-// longer.
+// Take applies the leader's reply, and tells whether it gave the node a lease. day is the request's Day. The lease counts from when the
+// request was sent, by the node's own clock, so that a delayed reply can't extend it.
 func (l *Lease) Take(term uint64, day time.Duration, r Reply) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -165,8 +163,7 @@ func (l *Lease) Require(term, of, index uint64) bool {
 	return true
 }
 
-// Hold makes the leader's own lease, which it has of its voters. It tells whether there is one: not while the
-// machine's clock has jumped and Agree has not been called since.
+// Hold sets the leader's own lease, which its voters back. It returns false for a past term, and after a clock jump until Agree is called.
 func (l *Lease) Hold(term uint64, until Stamp) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -177,9 +174,8 @@ func (l *Lease) Hold(term uint64, until Stamp) bool {
 	return true
 }
 
-// Drop ends the lease at once, when the clock by which it was counted cannot be trusted. Nothing that was
-// asked for before counts, for its reply may have been under way while the clock stood still. What was
-// promised to a fence stays: the leader waits no longer for a node that has promised.
+// Drop ends the lease at once, because its clock can't be trusted. Replies to earlier requests give no lease, because the clock may have
+// stopped while they were in flight. An index promised to a fence stays required, because the leader no longer waits for this node.
 func (l *Lease) Drop(now Stamp) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -195,8 +191,8 @@ func (l *Lease) drop(now Stamp) {
 	l.held.Store(&next)
 }
 
-// enter forgets everything of an earlier term. It returns false for a term that is over: whoever read it
-// was overtaken, and must not undo what a fence of the present one was promised.
+// enter moves to a term, and discards the state of earlier terms. It returns false for a past term: a caller with a stale term must not undo
+// a promise to a fence in the current one.
 func (l *Lease) enter(term uint64) bool {
 	if term > l.term {
 		l.term, l.echo = term, 0
