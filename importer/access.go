@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// What a column of the source says about whether somebody may come in.
+// The access rules: what a source column means for sign-in.
 const (
 	accessDeleted      = "deleted"              // set or true: the row is gone
 	accessBlocked      = "blocked"              // set or true: nobody logs in with it
@@ -23,7 +23,7 @@ const (
 	accessVerified     = "verified"             // not set or false: the e-mail address is not verified
 	accessSecondFactor = "second_factor"        // set or true: the password alone must not sign in
 	accessMustChange   = "must_change_password" // set or true: the user must choose a new password
-	accessIgnored      = "ignored"              // it says nothing of that
+	accessIgnored      = "ignored"              // the column has no effect on sign-in
 	accessOneOf        = ""                     // only some values let somebody in
 )
 
@@ -31,7 +31,7 @@ var accessRules = []string{
 	accessDeleted, accessBlocked, accessAllowed, accessBlockedUntil, accessValidUntil, accessValidFrom, accessVerified, accessSecondFactor, accessMustChange, accessIgnored,
 }
 
-// Access is what a mapping says of such a column: one of the words above, or a list of the values that let somebody in.
+// Access is a mapping's rule for a column: one of the rules above, or a list of the values that allow sign-in.
 type Access struct {
 	Rule   string
 	Values []string
@@ -59,7 +59,7 @@ func (a Access) String() string {
 	return strings.ReplaceAll(a.Rule, "_", " ")
 }
 
-// gate is a column that keeps somebody out.
+// gate is a column that restricts sign-in, together with its rule.
 type gate struct {
 	column attribute
 	means  Access
@@ -88,7 +88,7 @@ func (g gate) mismatch() string {
 	return g.means.Rule + " does not work with a column of the type " + g.column.kind
 }
 
-// gatesOf finds the columns of a table that keep somebody out. Those of which it is not clear how are doubtful.
+// gatesOf finds the columns of a table that restrict sign-in. Columns whose rule is unclear are returned as doubtful.
 func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates []gate, doubtful []string, err error) {
 	said := s.mapping.Tables[t.tableSpec.name].Access
 	for _, name := range slices.Sorted(maps.Keys(said)) {
@@ -127,7 +127,7 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 	return gates, doubtful, nil
 }
 
-// statuses are the values of a column that let somebody in, if each value that there is has a plain meaning.
+// statuses returns the values of a status column that allow sign-in. clear is true only if all its values have a known meaning.
 func (s *Source) statuses(ctx context.Context, conn *pgx.Conn, t *table, a attribute) (in []string, clear bool, err error) {
 	const most = 100
 	if a.category == "B" || !a.readable {
@@ -151,12 +151,12 @@ func (s *Source) statuses(ctx context.Context, conn *pgx.Conn, t *table, a attri
 		}
 	}
 	if len(in) == 0 {
-		in = []string{"active"} // whoever comes later
+		in = []string{"active"} // for users who become active later
 	}
 	return in, len(found) < most, nil
 }
 
-// doubt says what an import needs to be told before it begins.
+// doubt returns the error that asks for a rule for each doubtful column.
 func doubt(t *table, columns []string) error {
 	lines := make([]string, len(columns))
 	for i, c := range columns {
@@ -167,7 +167,7 @@ func doubt(t *table, columns []string) error {
 		strings.Join(columns, " or "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "))
 }
 
-// guard works out what the columns that keep somebody out come to, as conditions for queries.
+// guard turns the gates into the table's SQL conditions.
 func (t *table) guard(gates []gate) {
 	t.gates = gates
 	var gone, out, unverified, needsFactor, mustChange []string
@@ -198,14 +198,14 @@ func (t *table) guard(gates []gate) {
 			gone = append(gone, "coalesce(lower(btrim("+g.name()+"::text)), '') IN ("+literals(lost)+")")
 		}
 	}
-	if t.tableSpec != usersShape && t.tableSpec != clientsShape { // what holds no more is not there
+	if t.tableSpec != usersShape && t.tableSpec != clientsShape { // other rows can't be disabled, so they count as deleted
 		gone, out = append(gone, out...), nil
 	}
 	t.gone, t.out, t.unverified = anyOf(gone), anyOf(out), anyOf(unverified)
 	t.needsFactor, t.mustChange = anyOf(needsFactor), anyOf(mustChange)
 }
 
-// anyOf is true where one of the conditions is; none is null.
+// anyOf joins SQL conditions with OR. None of them may evaluate to null.
 func anyOf(conditions []string) string {
 	if len(conditions) == 0 {
 		return "false"
@@ -213,7 +213,7 @@ func anyOf(conditions []string) string {
 	return "(" + strings.Join(conditions, " OR ") + ")"
 }
 
-// whileBlocked takes the time into account that a block may have an end beside it, as banned has ban_expires.
+// whileBlocked limits a block to its end time, if another column has that time, as ban_expires does for banned.
 func (g gate) whileBlocked(condition string, gates []gate) string {
 	for _, other := range gates {
 		if other.means.Rule == accessBlockedUntil && stem(other.column.name) == stem(g.column.name) {
@@ -224,7 +224,7 @@ func (g gate) whileBlocked(condition string, gates []gate) string {
 	return condition
 }
 
-// blockedFlag is the column that says whether there is a block whose end this one has.
+// blockedFlag returns the flag column that belongs to a block's end time, or nil.
 func (t *table) blockedFlag(until gate) *gate {
 	for i := range t.gates {
 		if g := &t.gates[i]; g.means.Rule == accessBlocked && stem(g.column.name) == stem(until.column.name) {
@@ -246,7 +246,7 @@ func stem(name string) string {
 
 func (g gate) name() string { return pgx.Identifier{g.column.name}.Sanitize() }
 
-// sql is the condition under which the column keeps somebody out. There is none where its type does not go with what it means.
+// sql returns the condition under which the gate restricts a row. ok is false if the rule does not fit the column's type.
 func (g gate) sql() (condition string, ok bool) {
 	name, isTime := g.name(), g.column.category == "D" && !strings.HasPrefix(g.column.kind, "time ")
 	set, known := map[string]string{

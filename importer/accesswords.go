@@ -6,7 +6,7 @@ import (
 	"unicode"
 )
 
-// The words by which a column is known to keep somebody out, and others by which it is known to be about something else.
+// The words in a column's name that show whether the column restricts sign-in.
 var (
 	removedWords = []string{"deleted", "removed", "discarded", "trashed", "erased", "purged", "destroyed", "delete", "deletion"}
 	barred       = []string{
@@ -24,7 +24,7 @@ var (
 		"is", "has", "was", "can", "may", "account", "acct", "user", "usr", "member", "membership", "login", "logon", "signin", "access", "at", "on", "date",
 		"time", "dt", "ts", "flag", "yn", "admin", "approval", "registration", "activation", "record", "row", "soft", "client", "role", "credentials",
 	}
-	// What is about something else, whatever stands beside it.
+	// Words that mark a column as unrelated to sign-in, whatever else its name contains.
 	unrelated = []string{
 		"reason", "by", "note", "notes", "comment", "comments", "message", "count", "counts", "counter", "attempts", "attempt", "token", "tokens", "code", "ip",
 		"hash", "password", "passwd", "pwd", "secret", "sent", "phone", "mobile", "sms", "newsletter", "notification", "notifications", "marketing", "terms",
@@ -92,8 +92,8 @@ func meaningful(word string) bool {
 	return slices.ContainsFunc([][]string{removedWords, barred, admitted, confirmed, states}, func(of []string) bool { return slices.Contains(of, word) })
 }
 
-// guessAccess says what a column means for whether somebody may come in, by its name and type. It is not clear where the name
-// says that it matters, and not how.
+// guessAccess guesses a column's access rule from its name and type. clear is false if the column seems to affect sign-in,
+// but its name does not say how.
 func guessAccess(a attribute) (rule string, clear bool) {
 	words := wordsOf(a.name)
 	has := func(of []string) bool {

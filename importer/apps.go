@@ -37,8 +37,8 @@ func (r *reader) addApps(ctx context.Context, conn *pgx.Conn, users *table, page
 	return nil
 }
 
-// addApp takes an authenticator app, which the cluster refuses if it does not know its kind. A secret that is too long is cut, and
-// refused there as well.
+// addApp adds an authenticator app to a user. The cluster refuses apps of an unknown kind. A secret that is too long is truncated
+// here, and the cluster refuses it too.
 func (r *row) addApp(app *row) {
 	text := func(name string, most int) string {
 		value, _ := app.value(name)
@@ -46,7 +46,7 @@ func (r *row) addApp(app *row) {
 		return value
 	}
 	secret := text("secret", maxSecret)
-	if secret == "" || len(r.apps) > iam.MaxImportedApps { // one more than that tells the cluster that there are more
+	if secret == "" || len(r.apps) > iam.MaxImportedApps { // one extra app tells the cluster that the limit was exceeded
 		return
 	}
 	r.apps = append(r.apps, api.ImportApp{

@@ -3,8 +3,8 @@ package importer
 // maxBatch bounds the rows of one request in bytes: a node takes 250 KiB into one log entry, whatever is in them.
 const maxBatch = 240 << 10
 
-// sizeOf is what a row counts for maxBatch. A node divides a batch that does not fit into one log entry after all, unless it must be
-// kept as a whole.
+// sizeOf returns the bytes that a row counts toward maxBatch. An estimate is enough if the batch need not be atomic, because
+// a node then splits a batch that does not fit into one log entry.
 func (r *reader) sizeOf(one *row) int {
 	if r.divisible && one.table.tableSpec == usersShape {
 		return one.entrySize()
@@ -12,13 +12,13 @@ func (r *reader) sizeOf(one *row) int {
 	return one.size()
 }
 
-// size is at least what the row takes in a request.
+// size is an upper bound on the row's size in a request.
 func (r *row) size() int {
 	const memberNames = 500
 	return memberNames + r.sumTexts(sizeInJSON)
 }
 
-// entrySize is about what a user takes in a log entry, which has numbers for names and escapes nothing.
+// entrySize estimates a user's size in a log entry, where fields are numbered and nothing is escaped.
 func (r *row) entrySize() int {
 	const added = 64 // by the node: mostly a digest of the password's hash
 	return added + r.sumTexts(func(text string) int { return len(text) + 2 })

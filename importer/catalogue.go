@@ -13,7 +13,7 @@ import (
 type relation struct {
 	schema, name string
 	query        string // in place of a name
-	isTable      bool   // and no view or foreign table, of which the catalogue knows no keys
+	isTable      bool   // false for views and foreign tables, which have no keys in the catalog
 	columns      []attribute
 	unique       [][]string // columns of each unique index, the shortest first
 	primary      bool       // the first of them is the primary key, and one column
@@ -28,7 +28,7 @@ type attribute struct {
 	readable bool
 }
 
-// where is what a person would call it.
+// where names the relation in messages.
 func (r *relation) where() string {
 	if r.query != "" {
 		return "an SQL query in the --mapping file"
@@ -59,22 +59,22 @@ func (r *relation) free(used map[string]bool) (names []string) {
 	return names
 }
 
-// table is a table of the source that is read, with the columns that are.
+// table is a source table and the columns that an import reads from it.
 type table struct {
 	tableSpec *tableSpec
 	relation  *relation
 	columns   []string            // the source's names, in the order in which they are read
-	at        map[string]int      // where among them the column of a documented name is
+	at        map[string]int      // index into columns, by documented name
 	missing   []string            // documented names
 	keys      map[string][]string // the columns that make up an id, by its documented name, where there are several
 	name      string              // of the import, from which ids are made: see idOf
 
 	gates                   []gate // columns that keep somebody out
-	gone, out, unverified   string // what they come to, as conditions
+	gone, out, unverified   string // the gates as SQL conditions
 	needsFactor, mustChange string // likewise
-	timed                   string // one that does so from a time on, or until then
+	timed                   string // a gate column that depends on the current time, if any
 
-	// elsewhere says that its administrators are those of another program, who have no business here.
+	// elsewhere is true if the source's administrators belong to another application, and get no admin rights in Keystone.
 	elsewhere bool
 
 	ordered bool // its ids are texts that are UUIDs, which both sides have in the same order
@@ -111,7 +111,7 @@ func (t *table) text(name string) string {
 	return t.column(name)
 }
 
-// selected are the columns that are read, for a query, and behind them what those come to that keep somebody out.
+// selected returns the SELECT list: the imported columns, followed by the gate conditions.
 func (t *table) selected() string {
 	names := make([]string, 0, len(t.columns)+5)
 	for _, f := range t.tableSpec.fields {
@@ -163,8 +163,8 @@ func (s *Source) read(ctx context.Context, conn *pgx.Conn) error {
 	return s.guess(ctx, conn)
 }
 
-// searchPath finds out in which schemas tables are looked for: in that of the mapping, or those of the URL, or else as
-// the database has it for the user.
+// searchPath chooses the schemas in which to look for tables: the mapping's schema, else the URL's schemas, else the
+// database user's search path.
 func (s *Source) searchPath(ctx context.Context, conn *pgx.Conn) error {
 	if s.mapping.Schema != "" {
 		s.path = []string{s.mapping.Schema}
@@ -175,7 +175,7 @@ func (s *Source) searchPath(ctx context.Context, conn *pgx.Conn) error {
 	return conn.QueryRow(ctx, "SELECT current_schemas(false)::text[]").Scan(&s.path)
 }
 
-// relationOf looks a table up as a query would, along the search path. There is none where it returns nil.
+// relationOf looks up a table along the search path. It returns nil if there is no such table.
 func relationOf(ctx context.Context, conn *pgx.Conn, path []string, name string) (*relation, error) {
 	var oid uint32
 	r := &relation{}
@@ -219,7 +219,7 @@ func relationOf(ctx context.Context, conn *pgx.Conn, path []string, name string)
 	return r, err
 }
 
-// queried is what a query gives, which a mapping has in place of a table.
+// queried describes the result columns of a query that a mapping uses in place of a table.
 func queried(ctx context.Context, conn *pgx.Conn, name, query string) (*relation, error) {
 	query = strings.TrimRight(strings.TrimSpace(query), "; \n")
 	r := &relation{name: name, query: query}
@@ -251,7 +251,7 @@ func (r *relation) isAddress(a attribute) bool {
 	})
 }
 
-// plan decides which tables and columns are read. The error says what is missing that no import can do without.
+// plan decides which tables and columns are read. It fails if a required table or column is missing.
 func (s *Source) plan(ctx context.Context, conn *pgx.Conn) error {
 	s.tables = map[*tableSpec]*table{}
 	for _, shape := range shapes {
@@ -335,7 +335,7 @@ func (s *Source) notFound(ctx context.Context, conn *pgx.Conn, shape *tableSpec,
 	return fmt.Errorf("there is no table %q in %s. %s", name, where, advice)
 }
 
-// tableOf chooses the columns of a table. There is none where one that is optional lacks what makes it useful.
+// tableOf chooses the columns to read. It returns nil if an optional table lacks an essential column.
 func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 	t := &table{tableSpec: shape, relation: found, at: map[string]int{}}
 	var forbidden []string
@@ -381,7 +381,7 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 	return t, nil
 }
 
-// Remarks are what there is to say about a whole import before it begins.
+// Remarks returns the notices to show before an import begins.
 func (s *Source) Remarks(o Options) (all []string) {
 	if t := s.tables[clientsShape]; t != nil && !o.RateLimits && !s.exported {
 		if _, ok := t.at["rate_limit_per_minute"]; ok {

@@ -11,8 +11,7 @@ import (
 	"github.com/jackc/pglogrepl"
 )
 
-// maxChanged bounds the rows whose change is remembered one by one. Where there are more, reading all of the source
-// costs no more than reading those.
+// maxChanged limits how many changed rows are tracked individually. Beyond that, reading the whole source costs no more.
 const maxChanged = 200_000
 
 // rowKey names a row of the source by its table and the text of its id.
@@ -21,8 +20,8 @@ type rowKey struct {
 	id        string
 }
 
-// changes are the rows that committed transactions have touched and that the cluster has not got yet. It is only kept
-// which rows: what is in them is read from the source when they are sent, see syncer.round.
+// changes tracks the rows that committed transactions have changed and the cluster has not received yet. It holds only their keys.
+// The values are read from the source when the rows are sent: see syncer.round.
 type changes struct {
 	mu           sync.Mutex
 	rows         map[rowKey]uint64 // the number of the last transaction that touched the row
@@ -32,7 +31,7 @@ type changes struct {
 	received     pglogrepl.LSN // all transactions that were committed before this have been seen
 }
 
-// transaction is one of the source.
+// transaction is a transaction in the source database.
 type transaction struct {
 	number uint64
 	xid    uint32
@@ -85,7 +84,7 @@ func (c *changes) waiting() (n int, oldest time.Time, received pglogrepl.LSN) {
 	return n, oldest, c.received
 }
 
-// taken is what a snapshot shows anew.
+// taken holds the pending changes that are visible in a snapshot.
 type taken struct {
 	rows         []rowKey // that changed
 	everything   bool     // all rows count as changed
@@ -93,8 +92,8 @@ type taken struct {
 	transactions int
 }
 
-// take removes the transactions that a snapshot shows. Those that it does not show wait for a later one: their rows are in
-// both, if an earlier transaction has touched them as well.
+// take removes the transactions that are visible in a snapshot. The others wait for a later snapshot. Their rows are returned both
+// times, because a visible transaction may have changed them too.
 func (c *changes) take(s snapshot) taken {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -119,7 +118,7 @@ func (c *changes) take(s snapshot) taken {
 			delete(c.rows, row)
 		}
 	}
-	// Maps have no order; rows are sent in one.
+	// Sort, so that rows are sent in a deterministic order.
 	slices.SortFunc(out.rows, func(a, b rowKey) int { return strings.Compare(a.id, b.id) })
 	c.transactions = left
 	c.everything = c.everything && len(left) > 0
@@ -155,9 +154,9 @@ func parseSnapshot(text string, lsn pglogrepl.LSN) (s snapshot, ok bool) {
 	return s, true
 }
 
-// shows tells whether the snapshot shows what the transaction has done. Its commit is in the log a moment before others
-// see what it did, so that its place there does not tell.
+// shows tells whether the transaction is visible in the snapshot. The LSN alone can't tell, because a commit is logged
+// shortly before it becomes visible.
 func (s snapshot) shows(tx transaction) bool {
-	begunLater := int32(tx.xid-s.end) >= 0 // ids are compared in a circle
+	begunLater := int32(tx.xid-s.end) >= 0 // transaction IDs wrap around
 	return tx.commit < s.lsn && !begunLater && !s.running[tx.xid]
 }

@@ -18,8 +18,7 @@ var errURL = errors.New("the URL of the database cannot be read: it must look li
 // schemes are what frameworks call PostgreSQL in a URL, without the driver behind a +.
 var schemes = []string{"postgres", "postgresql", "pgsql", "psql", "postgis", "timescale", "timescaledb", "ecto"}
 
-// parameters that libpq has as well, which are handed on. Whatever else stands in a URL is meant for another library,
-// such as the size of its pool.
+// standardParameters are passed on to the driver. Other parameters in a URL, such as a pool size, are meant for other libraries.
 var standardParameters = []string{
 	"user", "password", "passfile", "host", "port", "dbname", "connect_timeout", "application_name", "target_session_attrs",
 	"sslmode", "sslrootcert", "sslcert", "sslkey", "sslpassword", "sslsni", "sslnegotiation", "channel_binding", "require_auth",
@@ -27,8 +26,8 @@ var standardParameters = []string{
 	"idle_in_transaction_session_timeout", "default_transaction_read_only", "default_query_exec_mode", "search_path",
 }
 
-// otherNames are the names of the same in JDBC, Npgsql, asyncpg, Prisma, Rails and others, in lower case, without blanks
-// and underscores.
+// otherNames translates the parameter names of JDBC, Npgsql, asyncpg, Prisma, Rails and others. Its keys are in lower case,
+// without spaces and underscores.
 var otherNames = map[string]string{
 	"username": "user", "userid": "user", "uid": "user", "pwd": "password", "database": "dbname", "databasename": "dbname", "db": "dbname",
 	"server": "host", "applicationname": "application_name", "logintimeout": "connect_timeout", "connecttimeout": "connect_timeout",
@@ -102,7 +101,7 @@ func settingsText(settings map[string]string) string {
 	return text.String()
 }
 
-// finish makes connections fit for a pooler that hands each transaction to another server: nothing is prepared under a name.
+// finish turns off statement caching, because a pooler may run each transaction on a different server connection.
 func finish(config *pgx.ConnConfig) {
 	if config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement || config.DefaultQueryExecMode == pgx.QueryExecModeCacheDescribe {
 		config.DefaultQueryExecMode = pgx.QueryExecModeExec
@@ -174,7 +173,7 @@ func settingsOfList(address string, settings map[string]string) error {
 	return secureAs(settings)
 }
 
-// take sorts a parameter in under the name that libpq has for it.
+// take stores a parameter under its libpq name.
 func take(settings map[string]string, key string, values []string) {
 	plain := plainName(key)
 	name := strings.ToLower(key)
@@ -245,7 +244,7 @@ func addHosts(settings map[string]string, all []string) error {
 	return nil
 }
 
-// secureAs makes sslmode of what other libraries have for it.
+// secureAs derives sslmode from the TLS settings of other libraries.
 func secureAs(settings map[string]string) error {
 	if value, given := settings["ssl"]; given && settings["sslmode"] == "" {
 		settings["sslmode"] = sslMode(value)
@@ -271,7 +270,7 @@ func sslMode(value string) string {
 	return value
 }
 
-// takePath takes the search path out of what a connection would set. Behind a pooler others would have it as well.
+// takePath removes the search path from the startup parameters and returns it. Behind a pooler, it would leak to other clients.
 func takePath(parameters map[string]string) []string {
 	path := schemasOf(parameters["search_path"])
 	delete(parameters, "search_path")
@@ -306,7 +305,7 @@ func schemasOf(text string) (all []string) {
 	return all
 }
 
-// unescaped is a part of a URL. What is no valid escape was never escaped.
+// unescaped decodes a part of a URL. Text with an invalid escape is assumed to be unescaped already.
 func unescaped(text string) string {
 	if plain, err := url.PathUnescape(text); err == nil {
 		return plain

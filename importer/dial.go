@@ -11,10 +11,10 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// unsupported is how PgBouncer refuses what a connection wants to set. It hands on some of it only.
+// unsupported is PgBouncer's error for a startup parameter that it does not forward.
 const unsupported = "unsupported startup parameter"
 
-// dial connects. What a pooler does not hand on to the server is left out, except for replication.
+// dial connects, and retries without any startup parameter that a pooler refuses. Replication connections don't use it.
 func dial(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
 	for {
 		conn, err := pgx.ConnectConfig(ctx, config)
@@ -27,7 +27,7 @@ func dial(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
 	}
 }
 
-// refusedParameter is the name of what a pooler does not hand on, or "".
+// refusedParameter returns the name of the startup parameter that a pooler refused, or "".
 func refusedParameter(err error, parameters map[string]string) string {
 	var refused *pgconn.PgError
 	if !errors.As(err, &refused) || !strings.Contains(refused.Message, unsupported) {
@@ -41,7 +41,7 @@ func refusedParameter(err error, parameters map[string]string) string {
 	return ""
 }
 
-// pooled tells whether an error is that of a pooler, which has no sessions of its own for those who connect.
+// pooled tells whether an error comes from a pooler that gives its clients no dedicated session.
 func pooled(err error) bool {
 	var refused *pgconn.PgError
 	return errors.As(err, &refused) && (strings.Contains(refused.Message, unsupported) || strings.Contains(refused.Message, "pooling mode"))

@@ -25,20 +25,20 @@ type Snapshot struct {
 type ExportOptions struct {
 	// Overwrite lets the export delete and replace rows that were not written by an earlier export of this cluster.
 	Overwrite bool
-	// Before is the snapshot that the last export wrote, nil where it is not at hand. With it only what differs from
-	// it is sent, if the database has just that snapshot.
+	// Before is the snapshot that the last export wrote, or nil. If the database still holds exactly that snapshot,
+	// only the differences are sent.
 	Before *Snapshot
-	// Apps is the node that opens the secrets of authenticator apps, with which it is asked as its operator. Nil: they are not exported.
+	// Apps is an operator's client for the node that decrypts the secrets of authenticator apps. If nil, apps are not exported.
 	Apps *client.Client
 	// SecondFactors adds those that hold no secret: passkeys, digests of recovery codes, and where codes are sent.
 	SecondFactors bool
-	// ConnectedAccounts adds who users are at identity providers.
+	// ConnectedAccounts adds the users' accounts at identity providers.
 	ConnectedAccounts bool
 	// Progress is told how many rows of a table were read so far. It may be nil.
 	Progress func(table string, rows int64)
 }
 
-// ExportReport is what an export came to.
+// ExportReport is the result of an export.
 type ExportReport struct {
 	ClusterID string        `json:"cluster_id"`
 	Index     uint64        `json:"index"`   // of the log entry up to which the copy goes
@@ -93,7 +93,7 @@ func Export(ctx context.Context, url string, snapshot *Snapshot, o ExportOptions
 		}
 		defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // does nothing after the commit
 		e := &exporter{tx: tx, o: o, cluster: snapshot.ClusterID, empty: map[*target]bool{}, reports: map[*target]*TableReport{}}
-		// A row that cannot be read is missing inside of a view, and makes it fail at its end: so the commit is behind it.
+		// A view skips unreadable rows and reports the error only when it ends, so the commit must come after the view.
 		if err := withBoth(snapshot, o.Before, func(now, before *side) error { return e.export(ctx, now, before) }); err != nil {
 			return err
 		}
@@ -107,8 +107,8 @@ func Export(ctx context.Context, url string, snapshot *Snapshot, o ExportOptions
 	return report, nil
 }
 
-// addColumns makes keystone_roles, and the columns that are younger than their tables. As a migration it would
-// keep older Keystones from exporting into the database, which have no use for them and leave them alone.
+// addColumns creates keystone_roles and the columns that later releases added. A migration would stop older releases
+// from exporting to this database, although they can safely ignore these additions.
 func addColumns(ctx context.Context, conn *pgx.Conn) error {
 	for _, c := range [][2]string{
 		{besideUsers.name, "external_id"}, {besideUsers.name, "profile"}, {besideUsers.name, "details"}, {besideClients.name, "sign_in"}, {besideClients.name, "details"},
@@ -156,13 +156,13 @@ func withBoth(now, before *Snapshot, use func(now, before *side) error) error {
 	})
 }
 
-// exporter is one export on its way. The transaction ends with it.
+// exporter holds the state of one export, which runs in one transaction.
 type exporter struct {
 	tx       pgx.Tx
 	cluster  string
 	change   change
 	o        ExportOptions
-	empty    map[*target]bool // tables without any row, which are filled without a detour
+	empty    map[*target]bool // empty tables, which are filled without a staging table
 	reports  map[*target]*TableReport
 	everyone []*target
 	lostApps int64
@@ -181,7 +181,7 @@ func (e *exporter) export(ctx context.Context, now, before *side) error {
 	if err != nil {
 		return err
 	}
-	// Of clients the copy shows what the cluster's settings make of them, so that a change of those is one of all.
+	// Exported clients depend on the cluster's settings, so a change of settings requires a full comparison.
 	if before != nil && known == before.index && before.settings == now.settings && now.keepsNames(before) && now.keepsMemberships(before) && now.keepsPosix(before) {
 		e.change.before = before
 	}
@@ -217,8 +217,7 @@ func (e *exporter) report() *ExportReport {
 	return report
 }
 
-// lock keeps others from writing to the tables until the end; who reads them is not held up. It finds out as well
-// which tables are empty, which stays true from then on.
+// lock blocks other writers, but not readers, until the transaction ends. It also records which tables are empty.
 func (e *exporter) lock(ctx context.Context) error {
 	for _, setting := range []string{"lock_timeout = '30s'", "row_security = off", "statement_timeout = 0", "idle_in_transaction_session_timeout = 0"} {
 		if _, err := e.tx.Exec(ctx, "SET LOCAL "+setting); err != nil {
@@ -276,7 +275,7 @@ func (e *exporter) count(ctx context.Context, t *target, rows iter.Seq[[]any]) i
 		r := e.reports[t]
 		for row := range rows {
 			if r.Read++; r.Read%1000 == 0 {
-				if ctx.Err() != nil { // a long walk over the store must not outlast the wish to end it
+				if ctx.Err() != nil { // a long scan of the store must stop on cancellation
 					return
 				}
 				e.tell(t)

@@ -14,7 +14,7 @@ var appsTable = &target{
 	columns: columns("user_id uuid", "secret text", "encoding text", "type text", "algorithm text", "digits integer", "period integer", "name text"),
 }
 
-// errRead ends the answer of a node when PostgreSQL takes no more rows.
+// errRead stops reading a node's response when PostgreSQL accepts no more rows.
 var errRead = errors.New("the export could not write all authenticator apps to PostgreSQL")
 
 // writeApps writes the authenticator apps of users, with their secrets in plain text, if the export is asked to.

@@ -32,8 +32,8 @@ func (e *exporter) writeOptional(ctx context.Context) error {
 	return e.replaceTable(ctx, identitiesTable, e.o.ConnectedAccounts, "provider text NOT NULL, subject text NOT NULL, account text", e.change.now.identityRows)
 }
 
-// replaceTable writes a table of things that users have, if it is wanted. That of an earlier export never stays: it would hold
-// secrets that nobody expects there, and ways to sign in that people have removed since.
+// replaceTable rewrites an optional table of user data, or drops it if it is not wanted. Rows of an earlier export must not stay:
+// they would hold secrets that nobody expects there, and sign-in methods that users have since removed.
 func (e *exporter) replaceTable(ctx context.Context, t *target, wanted bool, definition string, rows iter.Seq[[]any]) error {
 	var there, ours bool
 	err := e.tx.QueryRow(ctx, "SELECT to_regclass($1) IS NOT NULL, coalesce(obj_description(to_regclass($1), 'pg_class') = "+madeByUs+", false)", t.name).Scan(&there, &ours)

@@ -17,7 +17,7 @@ import (
 // pageSize is how many rows are in memory at a time on their way from the store.
 const pageSize = 500
 
-// side is the state at one instant, and what of it rows of other kinds depend on.
+// side is the cluster's state at one instant, with the settings that exported rows depend on.
 type side struct {
 	*store.Reader
 	index    uint64 // of the log entry that was applied last
@@ -25,18 +25,18 @@ type side struct {
 	settings iam.Settings
 }
 
-// change is the state to be written, and the one that the database has; nil where that is not known.
+// change holds the state to write, and the state that the database has. before is nil if that is unknown.
 type change struct {
 	now, before *side
 }
 
-// group is the rows of one kind with what hangs on them: the first table has the rows themselves.
+// group holds the tables for one kind of row: first the main table, then its dependent tables.
 type group struct {
 	name    string
 	targets []*target
 	// touched are the ids of all that differ between two states.
 	touched func(c *change) iter.Seq[iam.ID]
-	// rows are those of a table; where both states are known, of what differs alone.
+	// rows yields the rows of a table. If both states are known, it yields only the changed rows.
 	rows func(c *change, t *target) iter.Seq[[]any]
 }
 
@@ -172,7 +172,7 @@ func roleRows(_ *side, t *target, r *iam.Role) [][]any {
 	return nil
 }
 
-// exportedHash is a hash as it came: one of a form that is not known here goes back without the mark of that.
+// exportedHash returns a hash as it was imported, without the prefix that marks an unknown format.
 func exportedHash(hash string) string {
 	if hash == iam.UnusableHash {
 		return hash
@@ -180,7 +180,7 @@ func exportedHash(hash string) string {
 	return strings.TrimPrefix(hash, iam.UnusableHash)
 }
 
-// withBlockAsHold is a user as other systems and clusters must have them, which know no blocks: disabled by an administrator.
+// withBlockAsHold shows a blocked user as disabled by an administrator, because other systems and clusters know nothing of blocks.
 func withBlockAsHold(u *iam.User) *iam.User {
 	if u.Blocked {
 		u = new(*u)
@@ -259,7 +259,7 @@ func sessionRows(_ *side, t *target, s *iam.Session) [][]any {
 	return one(s.ID, text(s.ClientID), texts(s.Scope), always(s.AuthTime))
 }
 
-// legacyRows has no token_id, which is no part of the token: any one that nobody else has will do.
+// legacyRows uses the session ID as token_id. That column is not part of the token, so any unique value will do.
 func legacyRows(_ *side, _ *target, s *iam.LegacySession) [][]any {
 	issued := always(s.IssuedAt)
 	return one(s.ID, s.ID.String(), s.TokenHash, always(s.ExpiresAt), issued, false, false,
@@ -328,7 +328,7 @@ func moment(t iam.Time) any {
 	return t.Std()
 }
 
-// always is an instant for a column that must have one. One that is not set is 1970, which an import takes for none.
+// always converts a time for a NOT NULL column. An unset time becomes 1970, which an import reads as unset.
 func always(t iam.Time) time.Time { return time.UnixMicro(int64(t)).UTC() }
 
 // lowerDomain is an e-mail address as the documented schema wants it: the part before the @ may mean another

@@ -12,8 +12,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// write brings all tables to the state. Rows come by COPY, straight into a table that is empty; else into a temporary
-// one beside it, with which the table is compared, so that rows that are right already stay untouched.
+// write brings all tables up to date. An empty table is filled directly by COPY. Otherwise the rows are copied to a temporary
+// table and compared, so that unchanged rows are not rewritten.
 func (e *exporter) write(ctx context.Context) error {
 	for _, g := range groups {
 		if err := e.stage(ctx, g); err != nil {
@@ -95,15 +95,15 @@ func (e *exporter) remove(ctx context.Context, g group, t *target) error {
 	return err
 }
 
-// fill brings the rows of a table that stay to what the cluster has, and adds those that are new.
+// fill updates the changed rows of a table and inserts the new rows.
 func (e *exporter) fill(ctx context.Context, g group, t *target) error {
 	if e.empty[t] {
 		n, err := e.copy(ctx, pgx.Identifier{t.name}, t.names(), e.count(ctx, t, g.rows(&e.change, t)))
 		e.reports[t].Inserted += n
 		return err
 	}
-	// Two rows may have taken each other's name, and an index is looked at row by row. So whoever changes its name
-	// first gets one that nobody else can have.
+	// Two rows may have swapped names, and PostgreSQL checks unique indexes row by row. So each renamed row
+	// first gets a unique temporary name.
 	for _, name := range t.unique {
 		sql := fmt.Sprintf("UPDATE %s AS old SET %s = '~' || old.%s::text FROM %s AS new WHERE %s AND old.%[2]s IS DISTINCT FROM new.%[2]s",
 			quoted(t.name), quoted(name), quoted(t.owner), t.staged(), t.same(t.key))

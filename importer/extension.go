@@ -13,9 +13,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// Members of the API for which the documented tables have no columns lie beside them as JSON, so a new one needs no column:
-// those of users in keystone_users.profile, and how clients sign people in, in keystone_clients.sign_in, and the rest in the
-// columns named details.
+// API fields without a column in the documented tables are stored as JSON in side tables, so a new field needs no new column.
+// Profiles are in keystone_users.profile, sign-in settings in keystone_clients.sign_in, and the rest in the columns named details.
 
 func extensionText(u *iam.User) any {
 	if !u.Extended() {
@@ -39,7 +38,7 @@ func jsonText(v any) string {
 	return string(text)
 }
 
-// extension is a row of a table in which an export says more about a row of a documented one. Exports of earlier releases lack some of the columns.
+// extension holds a row's extra fields from an export's side table. Exports of earlier releases lack some of the columns.
 type extension struct {
 	Action              string    `json:"action"`
 	Username            string    `json:"username"`
@@ -88,7 +87,7 @@ func (r *reader) extend(ctx context.Context, conn *pgx.Conn, t *table, page []*r
 	return err
 }
 
-// readBeside decodes, for each row of a page, a JSON value of the row that refers to it in another table, if that table is there.
+// readBeside decodes a JSON value from a side table for each row of a page, if that table exists.
 func readBeside(ctx context.Context, conn *pgx.Conn, from *target, value string, page []*row, into func(*row) any) (there bool, err error) {
 	table, key := pgx.Identifier{page[0].table.relation.schema, from.name}.Sanitize(), from.columns[0].name
 	if there, err = hasColumn(ctx, conn, table, key); err != nil || !there {

@@ -100,7 +100,7 @@ const unauditedUsersRemark = "This export is from before 0.5.0, and its audit lo
 var errNewFactorOwners = errors.New("the sync has stopped, because a user may now have a second factor that the export leaves out. " +
 	"Export with --second-factors, or run keystone import, so that this user needs a setup code. Then run keystone sync")
 
-// reviewAuditedFactors stops a sync as soon as a query selects somebody that selected nobody when the sync was planned.
+// reviewAuditedFactors stops a sync if an audit query that matched no users at planning time now matches some.
 func (s *Source) reviewAuditedFactors(ctx context.Context, conn *pgx.Conn) error {
 	now, err := s.findAuditedFactors(ctx, conn)
 	for name := range now {

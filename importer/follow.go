@@ -6,22 +6,21 @@ import (
 	"time"
 )
 
-// Follower keeps an export current: whenever the cluster's state is another one, it takes a snapshot and writes what
-// differs from the one before.
+// Follower keeps an export current. Whenever the cluster's state changes, it takes a snapshot and writes the differences.
 type Follower struct {
 	URL   string
 	Every time.Duration
-	// Moved tells whether the state is another one than that of the snapshot.
+	// Moved tells whether the state has changed since the snapshot.
 	Moved func(ctx context.Context, since *Snapshot) (bool, error)
 	Take  func(ctx context.Context) (*Snapshot, error)
-	// Done is told of each export, and Trouble of what went wrong with one that is tried again.
+	// Done is called after each export. Trouble is called with errors that will be retried.
 	Done    func(*ExportReport)
 	Trouble func(error)
 	Options ExportOptions
 }
 
-// Run exports until the context ends, which is no error. One that the first export meets, or that no second try can
-// mend, ends it as well; others pass, as a database or node that is started again.
+// Run exports until the context ends, which is not an error. It fails if the first export fails, or if retrying can't help.
+// Other errors, such as a restart of the database or a node, are retried.
 func (f *Follower) Run(ctx context.Context) error {
 	last, err := f.once(ctx, nil)
 	defer func() {
@@ -67,7 +66,7 @@ func (f *Follower) once(ctx context.Context, last *Snapshot) (*Snapshot, error) 
 	o := f.Options
 	o.Before = last
 	if last != nil {
-		o.Overwrite = false // that was about what was there at first
+		o.Overwrite = false // applies only to the first export
 	}
 	report, err := Export(ctx, f.URL, next, o)
 	if err != nil {

@@ -15,9 +15,9 @@ import (
 
 // goneGroups returns the groups that the import brought and the source no longer has, inner groups first, and how many it brought.
 //
-// Members and access rules name groups by name. So if the source replaces a group with a new one of the same name, the new
-// group takes over the one here, which must then stay. Whether it has can be seen only from its current name: before the
-// source's groups were sent, nothing is returned if any of them has another id here.
+// Members and access rules refer to groups by name. If the source replaces a group with a new group of the same name, the new
+// group takes over the cluster's group, which must then stay. Only the group's current name shows such a takeover. So until the
+// source's groups have been sent, nothing is returned if any of them has a different ID in the cluster.
 func (s *sender) goneGroups(ctx context.Context, source []*row, sent bool) (gone []string, imported int, err error) {
 	brought, err := s.allBrought(ctx, groupsShape.kind)
 	if err != nil {
@@ -142,7 +142,7 @@ func (s *sender) deleteGoneGroups(ctx context.Context, source *Source) error {
 	return nil
 }
 
-// goneGroups is that of the sender, for a snapshot of the source. It notes that deleteHeld must look again.
+// goneGroups calls sender.goneGroups for a snapshot of the source, and records whether deleteHeld must check again.
 func (y *syncer) goneGroups(ctx context.Context, conn *pgx.Conn, sent bool) (gone []string, imported int, err error) {
 	if y.source.tables[groupsShape] == nil {
 		return nil, 0, nil

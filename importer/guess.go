@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// outline is a table of the source in few words.
+// outline summarizes a source table.
 type outline struct {
 	schema, name string
 
@@ -107,7 +107,7 @@ func (s *Source) guess(ctx context.Context, conn *pgx.Conn) (err error) {
 		} else if name := cmp.Or(query, nearest(shape.name, s.outlines.names())); name != "" {
 			found, err = relationOf(ctx, conn, s.path, name)
 		}
-		if refused := new(pgconn.PgError); err != nil && !errors.As(err, &refused) { // what may not be read is not needed
+		if refused := new(pgconn.PgError); err != nil && !errors.As(err, &refused) { // skip tables that we may not read
 			return err
 		}
 		if err == nil && found != nil {
@@ -127,8 +127,8 @@ func (o outline) column(to string) string {
 	return ""
 }
 
-// roles finds the roles of people, and who has them: each as the name of a table, or as a query where they are a column of the
-// people or where the columns have other names.
+// roles guesses where roles and their assignments are stored. Each result is a table name, or a query if the roles are
+// a column of the users table or the columns have unusual names.
 func (all outlines) roles(users *relation) map[*tableSpec]string {
 	if users == nil || users.query != "" {
 		return map[*tableSpec]string{}
@@ -168,8 +168,8 @@ func (o outline) role(words []string, users string) string {
 	return ""
 }
 
-// roleNames finds the names of roles in a column: of the people, where it may hold several with commas or a list, or of a table that
-// refers to them, as Spring Security has it.
+// roleNames looks for a column of role names: in the users table, where it may be a list or comma-separated, or in a table that
+// refers to users, as in Spring Security.
 func (all outlines) roleNames(users *relation) map[*tableSpec]string {
 	found := func(schema, table, user, role string) map[*tableSpec]string {
 		from := fmt.Sprintf(`(SELECT %s AS id, btrim(unnest(string_to_array(translate(%s::text, '{}[]"', ''), ','))) AS role FROM %s) AS r WHERE role <> ''`,

@@ -17,7 +17,7 @@ func (all outlines) apps(users *relation) string {
 		return all.aspNetApps(users, on)
 	}
 	query := fmt.Sprintf("SELECT %s AS user_id, %s AS secret FROM %s WHERE %s IS NOT NULL", quoted(users.key()), quoted(secret), inQuery(users.schema, users.name), quoted(secret))
-	if a, ok := users.find(on); ok { // whoever has begun to set one up has none
+	if a, ok := users.find(on); ok { // an app counts only once its setup is finished
 		if off, ok := (gate{a, Access{Rule: accessAllowed}}).sql(); ok {
 			query += " AND NOT (" + off + ")"
 		}

@@ -50,7 +50,7 @@ func (all outlines) identities(users *relation) string {
 	return ""
 }
 
-// ownProviders are what systems call the accounts that people have with a password or an address of their own, and at no provider.
+// ownProviders are the provider names that other systems use for local accounts.
 var ownProviders = []string{"credential", "credentials", "default", "email", "emailpass", "emailpassword", "local", "password", "phone", "username"}
 
 // addIdentities gives users their accounts at identity providers.
@@ -75,7 +75,7 @@ func (r *reader) addIdentities(ctx context.Context, conn *pgx.Conn, users *table
 		account, _ := one.value("account")
 		owner := byID[id]
 		if owner == nil || !known || !r.source.exported && slices.Contains(ownProviders, plainName(provider)) || len(owner.identities) > iam.MaxImportedIdentities {
-			continue // one more than that tells the cluster that there are more
+			continue // one extra identity tells the cluster that the limit was exceeded
 		}
 		provider, _ = iam.TidyText(provider, 50)
 		account, _ = iam.TidyText(account, 255)

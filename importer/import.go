@@ -29,7 +29,7 @@ type Options struct {
 	Patience   time.Duration    // how long the source or all nodes may be away
 
 	Progress func(Progress)             // called after each batch
-	Note     func(api.ImportNote) error // called with what is to be said of each row
+	Note     func(api.ImportNote) error // called with each note about a row
 	Say      func(string)               // called with a sentence for people
 }
 
@@ -42,14 +42,14 @@ var errElsewhere = errors.New("another import of the same source is running: wai
 // sendTimeout bounds how long one node may take for one batch.
 const sendTimeout = time.Minute
 
-// atFirst is how long a cluster may take that has not answered yet: where there is none, nobody waits for long.
+// atFirst limits the wait for the cluster's first response, so that the import fails quickly if there is no cluster.
 const atFirst = 5 * time.Second
 
 // grace is how long a request that is on its way may take when the import is stopped.
 const grace = 5 * time.Second
 
-// Import reads the source and sends it to the cluster. Batches go one after another, since each says what cursor it
-// comes after; the next ones are read meanwhile. The report is of what was kept until then, also beside an error.
+// Import reads the source and sends it to the cluster. Batches are read ahead but sent one at a time, because each names the
+// cursor that it follows. Even after an error, the report covers the batches that were committed.
 func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	began := time.Now()
 	if o.Say == nil {
@@ -95,7 +95,7 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	return report, stopped(ctx, err)
 }
 
-// stopped is ErrStopped in place of what the end of the context made of it.
+// stopped replaces an error with ErrStopped if the context has ended.
 func stopped(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return ErrStopped
@@ -106,7 +106,7 @@ func stopped(ctx context.Context, err error) error {
 // sender sends batches to the cluster, and knows where the cluster is.
 type sender struct {
 	o      Options
-	node   int // that was good last
+	node   int // index of the last node that worked
 	waits  time.Duration
 	state  api.ImportState
 	report *Report
@@ -155,7 +155,7 @@ func (s *sender) all(ctx context.Context, batches <-chan *batch, beforeEnd func(
 				return err
 			}
 		}
-		// Rows that cannot be represented are told of when their batch is kept: one that is sent again would tell of them twice.
+		// Invalid rows are reported only once their batch is committed, so that a resent batch does not report them twice.
 		if err := s.one(ctx, b); err != nil {
 			return err
 		}
@@ -193,8 +193,8 @@ func (s *sender) one(ctx context.Context, b *batch) error {
 	return nil
 }
 
-// send has a batch kept exactly once: it names the cursor that it comes after, and under its idempotency key each attempt
-// gets the answer of the first one that was kept.
+// send commits a batch exactly once. The request names the cursor that it follows, and its idempotency key makes each retry
+// return the response of the attempt that was committed.
 func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.ImportResponse, err error) {
 	r.Source, r.After, r.OnConflict, r.DryRun = s.o.Name, s.state.Cursor, s.o.OnConflict, s.o.DryRun
 	r.IgnoreRateLimits = !s.o.RateLimits && len(r.Clients) > 0
@@ -228,8 +228,8 @@ func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	return answer, nil
 }
 
-// premature tells of notes that are there in a dry run alone: the roles and scopes that a row holds would have come before
-// it. Those that the source itself lacks are noted where it is read.
+// premature tells whether a note arises only in a dry run, which has not stored the roles, scopes or groups that a row refers to.
+// The reader reports references that are broken in the source itself.
 func premature(n api.ImportNote) bool {
 	return n.Outcome != api.ImportRefused && slices.Contains([]string{"roles", "scopes", "groups", "parents", "allowed_groups"}, n.Field)
 }
@@ -242,8 +242,8 @@ func (s *sender) refusal(err error) error {
 	return err
 }
 
-// steadily asks one node after another until one answers, or the patience is at its end. A request that is on its way when
-// the context ends may take a little longer, so that its answer is not lost.
+// steadily tries the nodes in turn until one responds or s.waits has passed. When the context ends, a request in flight
+// gets a grace period, so that its response is not lost.
 func (s *sender) steadily(ctx context.Context, use func(context.Context, *client.Client) error) error {
 	var since time.Time
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {

@@ -12,9 +12,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// idOf is the id that a row has in the cluster: its own where that is a UUID, and else one that is made of the name of the
-// import, the kind of the row and its key. So the same row has the same id in every run, and two systems that both count from
-// 1 never have the same one.
+// idOf returns a row's ID in the cluster. A UUID is kept. Other IDs are derived from the import's name, the row's kind and its key,
+// so they are the same in every run, and two sources that both count from 1 don't collide.
 func (t *table) idOf(s *tableSpec, key string) iam.ID {
 	if id, err := iam.ParseID(key); err == nil && !id.IsZero() {
 		return id
@@ -28,8 +27,8 @@ func (t *table) clusterID(key string) string { return t.idOf(t.tableSpec, key).S
 // native tells whether the table's ids are UUIDs, which both sides have in the same order.
 func (t *table) native() bool { return t.kind("id") == "uuid" }
 
-// keysOf finds the columns by which rows are told apart and read in their order: the id alone, or with others where only all
-// of them together are unique. Links refer to all of them.
+// keysOf finds the columns that identify and order the rows: the ID, or a composite key if the ID alone is not unique.
+// Link tables must refer to the whole key.
 func (s *Source) keysOf(t *table) error {
 	t.keys = map[string][]string{}
 	if !t.tableSpec.ofRows() {
@@ -75,8 +74,8 @@ func (s *Source) reference(t *table, field string) error {
 	return nil
 }
 
-// identify finds out what tells a database apart from all others, whatever address it is reached at, if ids are made of the
-// name of its import: under another name everybody would come as somebody else.
+// identify reads an identity for the database that does not depend on its address. This matters when IDs are derived from the
+// import's name: under a different name, every user would be imported as a new user.
 func (s *Source) identify(ctx context.Context, conn *pgx.Conn) error {
 	users := s.tables[usersShape]
 	if users == nil || users.native() {
@@ -94,7 +93,7 @@ func (s *Source) identify(ctx context.Context, conn *pgx.Conn) error {
 		Scan(&s.identity)
 	var refused *pgconn.PgError
 	if errors.As(err, &refused) {
-		return nil // whoever offers the database keeps it to himself; its address has to do
+		return nil // the provider denies access to it, so fall back to the address
 	}
 	return err
 }

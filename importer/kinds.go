@@ -66,8 +66,8 @@ func init() {
 			export:  groupOf(clientKind, clientsTable, clientScopesTable, besideClients),
 			request: listOf((*row).client, func(r *api.ImportRequest) *[]api.ImportClient { return &r.Clients }, func(c *api.ImportClient) string { return c.ID }),
 		},
-		// Sessions that are over stay until the cluster drops them: a row must not become another one while nothing is
-		// written, or the difference between two states would not show it.
+		// Expired sessions are exported until the cluster deletes them. An exported row must not change without a write,
+		// because comparing two states would miss that change.
 		{export: groupOf(sessionKind, sessionsTable, besideSessions), unverified: "a Keystone session is valid only in the cluster that created it"},
 		{
 			shape: tokensShape, unverified: "the cluster deletes an imported refresh token when the token is first used",

@@ -37,7 +37,7 @@ type TableMapping struct {
 // maxMapping bounds the file of a mapping: what is longer was named by mistake.
 const maxMapping = 1 << 20
 
-// ReadMapping reads a mapping and says what in it cannot be meant.
+// ReadMapping reads and validates a mapping file.
 func ReadMapping(path string) (m Mapping, err error) {
 	text, err := textfile.ReadFilledBytes(path, maxMapping)
 	if err != nil {
@@ -100,8 +100,8 @@ func (m Mapping) column(s *tableSpec, name string) string {
 	return *theirs
 }
 
-// WriteMapping writes a mapping for a source to begin with: what is named as documented is commented out,
-// and what is not is guessed where its name says enough.
+// WriteMapping writes a starter mapping for the source. Names that match the documented schema are commented out,
+// and the others are guessed where possible.
 func (s *Source) WriteMapping(out io.Writer) error {
 	var w strings.Builder
 	w.WriteString(`# The table and column names of the source database, for keystone import --mapping.
@@ -202,7 +202,7 @@ const accessHeading = `    access: # the columns that decide who may sign in
       #   COLUMN: [value, value]   sign-in is allowed only if the column has one of these values
 `
 
-// writeAccess writes what columns say of who may come in. Where an import knows by itself, the line is commented out.
+// writeAccess writes a table's access rules. Rules that an import detects by itself are commented out.
 func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relation, used map[string]bool) {
 	said, title := s.mapping.Tables[shape.name].Access, accessHeading
 	for _, a := range found.columns {
@@ -242,7 +242,7 @@ func comment(out bool) string {
 	return ""
 }
 
-// key is the one column that tells rows apart, if there is one. Names change, unless they are the primary key.
+// key returns the single column that identifies rows, or "". Usernames and emails can change, so they count only as a primary key.
 func (r *relation) key() string {
 	if len(r.unique) == 0 || len(r.unique[0]) > 1 || !r.primary && (nearest("username", r.unique[0]) != "" || nearest("email", r.unique[0]) != "") {
 		return ""
@@ -259,7 +259,7 @@ func yamlText(name string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// listed names at most so many, on one line: a name may hold anything, and ends no comment.
+// listed joins up to most names on one line. It replaces control characters, so that a name can't break out of a YAML comment.
 func listed(names []string, most int) string {
 	if len(names) == 0 {
 		return "none"
@@ -325,7 +325,7 @@ func plainName(name string) string {
 
 var withoutSeparators = strings.NewReplacer("_", "", "-", "", " ", "")
 
-// nearest is the name among those that means the same as a documented one, or "".
+// nearest returns the candidate that matches a documented name or one of its synonyms, or "".
 func nearest(documented string, among []string) string {
 	for _, want := range append([]string{plainName(documented)}, synonyms[documented]...) {
 		for _, name := range among {

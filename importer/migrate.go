@@ -53,8 +53,8 @@ func MigrateUp(ctx context.Context, url string) ([]Migration, error) {
 	return done, err
 }
 
-// MigrateDown takes back the migration that was applied last. Tables that hold rows are dropped only with dropRows,
-// and those that were there before Keystone never.
+// MigrateDown reverts the last migration. Tables with rows are dropped only with dropRows.
+// Tables that Keystone did not create are never dropped.
 func MigrateDown(ctx context.Context, url string, dropRows bool) ([]Migration, error) {
 	var done []Migration
 	err := withTarget(ctx, url, func(conn *pgx.Conn) error {
@@ -76,7 +76,7 @@ func MigrateDown(ctx context.Context, url string, dropRows bool) ([]Migration, e
 	return done, err
 }
 
-// MigrateStatus returns all migrations, the first at first.
+// MigrateStatus returns all migrations, oldest first.
 func MigrateStatus(ctx context.Context, url string) ([]Migration, error) {
 	var all []Migration
 	err := withTarget(ctx, url, func(conn *pgx.Conn) error {
@@ -119,7 +119,7 @@ func withMigrations(config *pgx.ConnConfig, use func(*goose.Provider) error) err
 	err = use(provider)
 	var partial *goose.PartialError
 	if errors.As(err, &partial) {
-		return partial.Err // the rest of it are words about goose
+		return partial.Err // the wrapper adds only details about goose
 	}
 	return err
 }

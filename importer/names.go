@@ -8,17 +8,17 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// belongs is what the cluster says of a row whose name is another's.
+// belongs has the cluster's messages for a name that is already taken.
 var belongs = map[string]string{
 	"username": "the username belongs to another user", "email": "the e-mail address belongs to another user",
 	"client_id": "the client_id belongs to another client",
 }
 
-// maxTwins bounds what a dry run remembers of rows with names of others.
+// maxTwins limits how many rows with duplicate names are remembered.
 const maxTwins = 100_000
 
-// duplicates are the rows whose name is an earlier one's, and the column where that is so. A dry run has to know: the cluster
-// finds them by rows that it has kept.
+// duplicates maps the ID of each row that repeats an earlier row's name to the conflicting column. Only a dry run needs this,
+// because the cluster detects conflicts only with rows that it has stored.
 func (r *reader) duplicates(ctx context.Context, t *table) (map[string]string, error) {
 	if !r.dryRun {
 		return nil, nil
@@ -61,8 +61,8 @@ func (t *table) idle() string {
 	return anyOf(idle)
 }
 
-// shadows finds the disabled users whose name or address is that of somebody who can log in, where the source has no index
-// against that: the name is the other one's, whoever comes first.
+// shadows finds disabled users who share a username or email address with an active user, in columns without a unique index.
+// The active user keeps the name, whichever row is imported first.
 func (r *reader) shadows(ctx context.Context, t *table) error {
 	if t.tableSpec != usersShape || t.idle() == "(false)" {
 		return nil

@@ -10,11 +10,11 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// DefaultPublication is the publication of a sync that is told no other one.
+// DefaultPublication is the publication that a sync uses unless another is configured.
 const DefaultPublication = "keystone_sync"
 
-// publish sees that the publication has every change of the tables. It creates a missing one, changes only the default one, and says whether
-// it did: earlier changes are missing then.
+// publish ensures that the publication covers every change of the tables. It creates a missing publication, but alters only the
+// default publication. If it did either, changed is true, and earlier changes were not published.
 func (y *syncer) publish(ctx context.Context, conn *pgx.Conn) (changed bool, err error) {
 	name, tables := y.o.Publication, y.source.followed(y.o.Sessions)
 	missing, exists, err := unpublished(ctx, conn, name, tables)
@@ -73,7 +73,7 @@ func unpublished(ctx context.Context, conn *pgx.Conn, name string, tables []*tab
 	return missing, exists, nil
 }
 
-// withdraw removes what would harm a source whose log is not followed after all. What it may not remove, it names.
+// withdraw cleans up the publication and slot, which would harm the source if left unused. It reports anything it can't remove.
 func (y *syncer) withdraw(ctx context.Context, slotToo bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*dropTimeout)
 	defer cancel()
@@ -114,7 +114,7 @@ func (c causeOnly) Error() string {
 // Unwrap returns the whole error.
 func (c causeOnly) Unwrap() error { return c.err }
 
-// unpublish drops the publication if this run created it. From that of an earlier run it takes the tables that must not be in one.
+// unpublish drops the publication if this run created it. Otherwise it removes unpublishable tables from the default publication.
 func (y *syncer) unpublish(ctx context.Context, conn *pgx.Conn) error {
 	if y.createdPublication {
 		_, err := conn.Exec(ctx, "DROP PUBLICATION IF EXISTS "+quoted(y.o.Publication))

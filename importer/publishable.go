@@ -36,7 +36,7 @@ const replicaIdentities = `
 	LEFT JOIN pg_index ON indrelid = c.oid AND indisvalid AND indimmediate AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1])
 	GROUP BY c.oid, depth, 1, 2, 3, 4 ORDER BY depth, 1`
 
-// checkPublishable returns an *unfit unless the table's writes go on once it is published, and the log names the row of each.
+// checkPublishable returns an *unfit if publishing the table would break writes, or if the log would not identify changed rows.
 // PostgreSQL lets any table be published, and only then refuses the UPDATEs and DELETEs of its application.
 func (t *table) checkPublishable(ctx context.Context, conn *pgx.Conn) error {
 	if !t.relation.isTable {
@@ -69,7 +69,7 @@ func (s *Source) checkPublishable(ctx context.Context, conn *pgx.Conn, sessions 
 	return nil
 }
 
-// obstacle says why the table must not be published by somebody who needs the column id of each change, or "".
+// obstacle says why the table can't be published with the column id in each change, or returns "".
 func (r replicaIdentity) obstacle(id string) string {
 	const harm = ". Replicating the table would make PostgreSQL refuse updates and deletes on it"
 	generated := slices.IndexFunc(r.Generated, func(column string) bool {

@@ -15,7 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// longestID bounds what an id may be for the import to go on behind it.
+// longestID is the maximum length of an ID that can serve as a resume position.
 const longestID = 200
 
 // ended is the cursor of an import that has come to its end.
@@ -46,7 +46,7 @@ func parsePosition(cursor string) (position, error) {
 	return position{table, id}, nil
 }
 
-// batch is what goes into one request, and what is to be said of rows that do not.
+// batch holds the rows of one request, and the notes about rows that were adjusted or left out.
 type batch struct {
 	kind    string
 	request api.ImportRequest // its rows and the cursor behind them
@@ -55,7 +55,7 @@ type batch struct {
 	gone    int               // that are deleted at the source by a column that says so
 	notes   []api.ImportNote
 	size    int
-	keys    map[string]rowKey // what the source calls the rows, by kind and id in the cluster; nil where nobody asks
+	keys    map[string]rowKey // source keys, by kind and cluster ID; nil unless needed
 }
 
 // reader reads the source in the order of an import. It connects again when the connection breaks.
@@ -75,7 +75,7 @@ type reader struct {
 	names map[*tableSpec]map[string]string // of roles and scopes, by id
 }
 
-// run sends the source behind the position, batch by batch, and then the end.
+// run sends the rows after the position in batches, followed by an end marker.
 func (r *reader) run(ctx context.Context, from position, out chan<- *batch) error {
 	defer r.disconnect(ctx)
 	skip := from.table != ""
@@ -112,7 +112,7 @@ func hand(ctx context.Context, out chan<- *batch, b *batch) error {
 	}
 }
 
-// table sends the rows of a table behind an id. Those without an id have no place in the order: they are counted.
+// table sends the rows of a table after an ID. Rows with a null ID can't be ordered, so they are only counted.
 func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *batch) error {
 	place := position{t.tableSpec.name, after}
 	if after == "" {
@@ -187,8 +187,7 @@ func (b *batch) upTo(place position) *batch {
 	return b
 }
 
-// add takes a row into the request, or into the notes where it cannot be represented, or where a name of it is an
-// earlier row's.
+// add puts a row into the request. If the row is invalid or repeats an earlier row's name, it records a refusal instead.
 func (b *batch) add(r *row, size int, twins map[string]string) {
 	b.rows++
 	id, named := r.value("id")
@@ -243,7 +242,7 @@ func (b *batch) addRefused(r *row, id string, size int) {
 	}
 }
 
-// held is the condition that a row is not deleted by a column that says so.
+// held returns the SQL condition that excludes soft-deleted rows.
 func (t *table) held() string {
 	if t.gone == "" || t.gone == "false" {
 		return t.alive()
@@ -251,8 +250,8 @@ func (t *table) held() string {
 	return t.alive() + " AND NOT " + t.gone
 }
 
-// alive is the condition on refresh tokens; other tables have none. Of these, rows that are deleted are read as well, since
-// the cluster may have them.
+// alive returns the SQL condition for valid refresh tokens, and "" for other tables. Their soft-deleted rows must be read,
+// because the cluster may still have them.
 func (t *table) alive() string {
 	if t.tableSpec != tokensShape {
 		return ""
@@ -418,7 +417,7 @@ func byIDs(page []*row) (byID map[string]*row, ids []string) {
 
 // ownedBy is the condition that a row belongs to one of those whose ids are the first argument of the query.
 func (t *table) ownedBy(owner string, of *table) string {
-	if t.kind(owner) != of.kind("id") { // a text that is no id of theirs would end the query
+	if t.kind(owner) != of.kind("id") { // a value that can't be cast would fail the query
 		return t.column(owner) + "::text = ANY ($1::text[])"
 	}
 	return t.column(owner) + " = ANY (CAST($1::text[] AS " + t.kind(owner) + "[]))"
@@ -444,7 +443,7 @@ func (r *reader) namesOf(ctx context.Context, conn *pgx.Conn, t *table) (map[str
 			all[id], taken[name] = name, true
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(changed)) { // which must not get the rights of another one
+	for _, id := range slices.Sorted(maps.Keys(changed)) { // a renamed row must not get another row's permissions
 		if name := changed[id]; !taken[name] {
 			all[id], taken[name] = name, true
 		}

@@ -7,8 +7,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// steadily calls use with a connection in a snapshot. When the source goes away, it is asked again until the patience is
-// at its end; what it says then is another snapshot, and goes on where the one before ended.
+// steadily calls use with a connection in a snapshot. If the connection is lost, it retries until r.patience has passed.
+// Reading then continues from the same position in a new snapshot.
 func (r *reader) steadily(ctx context.Context, use func(*pgx.Conn) error) error {
 	var since time.Time
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {

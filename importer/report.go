@@ -14,13 +14,13 @@ type Report struct {
 	DryRun   bool   `json:"dry_run,omitempty"`
 	Resumed  bool   `json:"resumed,omitempty"` // it went on where another run had stopped
 	Finished bool   `json:"finished"`
-	// Tables are what this run came to.
+	// Tables has the counts of this run.
 	Tables []Counts `json:"tables"`
 	// Whole are the counts of all runs together, as the cluster keeps them; rows that cannot be represented never reach it.
 	Whole *api.ImportState `json:"whole,omitempty"`
-	// Reasons are how many rows there were of each kind of note, those that came first at first.
+	// Reasons counts the rows for each kind of note, in order of first appearance.
 	Reasons []Reason `json:"reasons"`
-	// Notes are the first of what is to be said of single rows, and NotesLeftOut how many there were beyond them.
+	// Notes has the first notes about individual rows. NotesLeftOut counts the rest.
 	Notes        []api.ImportNote `json:"notes"`
 	NotesLeftOut int              `json:"notes_left_out,omitempty"`
 	Seconds      float64          `json:"seconds"`
@@ -39,7 +39,7 @@ type Counts struct {
 	Refused   int    `json:"refused"`
 }
 
-// Reason is what is to be said of some rows.
+// Reason counts the rows that have the same note.
 type Reason struct {
 	Kind    string `json:"kind"`
 	Outcome string `json:"outcome"`

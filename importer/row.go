@@ -14,8 +14,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/manage/importfile"
 )
 
-// row is a row of the source while it becomes one of the API. Values are text, whatever their type at the
-// source, so that one that cannot be read costs its row and not the import.
+// row is a source row during its conversion to an API type. All values are read as text, so that an unreadable value
+// affects only its row, not the whole import.
 type row struct {
 	table   *table
 	values  []string
@@ -30,9 +30,9 @@ type row struct {
 	extension  extension          // what an export has written beside the row
 	beside     []string           // the JSON of both
 
-	gone, out, unverified   bool             // what columns say that keep somebody out
+	gone, out, unverified   bool             // results of the table's gate conditions
 	needsFactor, mustChange bool             // what columns demand of a user
-	notes                   []iam.FieldError // of what is not as it came
+	notes                   []iam.FieldError // about values that were changed or left out
 
 	field, reason string // why it cannot be represented; the first problem counts
 	unreadable    bool   // JSON that may restrict access could not be read
@@ -54,7 +54,7 @@ func (r *row) value(name string) (text string, ok bool) {
 	return r.values[at], true
 }
 
-// must is value where there must be one.
+// must returns a column's value, and refuses the row if it has none.
 func (r *row) must(name string) string {
 	text, ok := r.value(name)
 	if !ok {
@@ -63,14 +63,14 @@ func (r *row) must(name string) string {
 	return text
 }
 
-// keep notes what of the row is not as it came. It says nothing about who may come in, and so the row is taken.
+// keep records that a value was changed or left out. That grants no access, so the row is still imported.
 func (r *row) keep(field, reason string) {
 	if reason != "" {
 		r.notes = append(r.notes, iam.FieldError{Field: field, Message: reason})
 	}
 }
 
-// text reads a text, of which only so much is kept as there is room for.
+// text reads a text column, truncated to the field's maximum length.
 func (r *row) text(name string) string {
 	text, ok := r.value(name)
 	if !ok {
@@ -82,7 +82,7 @@ func (r *row) text(name string) string {
 	return text
 }
 
-// mustText reads a text without which the row means nothing, or another thing.
+// mustText reads a required text that can't be altered without changing the row's meaning.
 func (r *row) mustText(name string) string {
 	text := r.must(name)
 	f, _ := r.table.tableSpec.field(name)
@@ -95,7 +95,7 @@ func (r *row) mustText(name string) string {
 	return text
 }
 
-// hash reads a hash. One that is too long is none that is known.
+// hash reads a password hash. It drops a value that is not UTF-8, or too long for any known format.
 func (r *row) hash(name string) string {
 	text, _ := r.value(name)
 	if len(text) > maxHash || !utf8.ValidString(text) {
@@ -146,7 +146,7 @@ func (r *row) superuser() bool {
 	return is
 }
 
-// id reads a reference to a row of a kind, the row itself among them.
+// id reads the row's own key or a foreign key, and returns it as a cluster ID.
 func (r *row) id(name string, of *tableSpec) string {
 	text, ok := r.value(name)
 	if !ok {
@@ -156,8 +156,8 @@ func (r *row) id(name string, of *tableSpec) string {
 	return r.table.idOf(of, text).String()
 }
 
-// flag reads a truth value, which is otherwise where the source lacks the column. Where it cannot be read it is false, which
-// lets nobody in and gives nobody a right.
+// flag reads a boolean. If the source lacks the column, it returns the default, otherwise. An unreadable value counts as false,
+// which grants no access and no permission.
 func (r *row) flag(name string, otherwise bool) bool {
 	if _, present := r.table.at[name]; !present {
 		return otherwise
@@ -177,7 +177,7 @@ func (r *row) flag(name string, otherwise bool) bool {
 	return false
 }
 
-// set is flag for a column that may hold a time as well, as of the moment when an address was verified.
+// set is like flag, but also accepts a time column such as email_verified_at, which counts as true unless it is null.
 func (r *row) set(name string) bool {
 	if at, present := r.table.at[name]; present {
 		if a, _ := r.table.relation.find(r.table.columns[at]); a.category == "D" {
@@ -233,7 +233,7 @@ func readTime(text string) (t time.Time, ok bool) {
 // farAway is what PostgreSQL calls infinity, as in a lock without an end.
 var farAway = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
 
-// time reads when something was. What cannot have been is left out.
+// time reads the time of a past event. Impossible times are left out.
 func (r *row) time(name string) time.Time {
 	text, ok := r.value(name)
 	if !ok {
@@ -254,7 +254,7 @@ func (r *row) time(name string) time.Time {
 	return t
 }
 
-// until reads up to when somebody is kept out: for ever where that cannot be read.
+// until reads the end of a lock. An unreadable value locks the account indefinitely.
 func (r *row) until(name string) time.Time {
 	text, ok := r.value(name)
 	if !ok {
@@ -344,7 +344,7 @@ func (r *row) verified() bool {
 	return !r.unverified && r.table.unverified != "false"
 }
 
-// logins gives a user both names that people log in with. One of them is enough at the source.
+// logins sets a user's username and email address. The source needs only one of the two.
 func (r *row) logins(u *api.ImportUser) {
 	id, _ := iam.ParseID(u.ID)
 	username, hasName := r.value("username")
@@ -373,7 +373,7 @@ func (r *row) logins(u *api.ImportUser) {
 	r.unshadow(u, id)
 }
 
-// unshadow gives a disabled user names of his own where his are those of somebody who can log in.
+// unshadow changes a disabled user's username or email address if an active user has it too.
 func (r *row) unshadow(u *api.ImportUser, id iam.ID) {
 	key, _ := r.value("id")
 	for _, name := range r.table.shadowed[key] {

@@ -140,7 +140,7 @@ func replicationAdvice(user string) string {
 	return fmt.Sprintf("To grant the permission, run ALTER ROLE %[1]s REPLICATION. On Amazon RDS and Aurora, run GRANT rds_replication TO %[1]s instead", quoted(user))
 }
 
-// createSlot makes a slot, from which on nothing of the log is lost. It waits for the transactions that run.
+// createSlot creates a replication slot, which retains the log from then on. It waits for running transactions to finish.
 func createSlot(ctx context.Context, conn *pgx.Conn, name string) (err error) {
 	_, err = conn.Exec(ctx, `SELECT pg_create_logical_replication_slot($1, 'pgoutput')`, name)
 	var refused *pgconn.PgError

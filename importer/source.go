@@ -1,8 +1,8 @@
-// Package importer brings people, roles and clients out of a PostgreSQL database into a cluster, through the API
-// as everybody does, and writes them back into one.
+// Package importer imports users, roles and clients from a PostgreSQL database into a cluster through the public API,
+// and exports them back to PostgreSQL.
 //
-// An import reads the catalogue of the source before it reads a row, and rows in the order of their ids: so
-// that it needs little memory, and goes on after any crash behind the last row that the cluster says it has.
+// An import first reads the source's catalog, and then the rows in ID order. It therefore needs little memory,
+// and after a crash it resumes from the last row that the cluster has stored.
 package importer
 
 import (
@@ -47,7 +47,7 @@ type Source struct {
 // sourceTimeout bounds how long the source may take to answer at first, unless its URL says another time.
 const sourceTimeout = 15 * time.Second
 
-// Inspect connects to a source and reads its catalogue, without a demand on what is there.
+// Inspect connects to a source and reads its catalog, without requiring any table to exist.
 func Inspect(ctx context.Context, url string, m Mapping) (*Source, error) {
 	return inspect(ctx, url, m, func(*Source, *pgx.Conn) error { return nil })
 }
@@ -71,7 +71,7 @@ func inspect(ctx context.Context, address string, m Mapping, then func(*Source, 
 	if config.ConnectTimeout == 0 {
 		config.ConnectTimeout = sourceTimeout
 	}
-	// What these are on the server by default decides how it writes texts and times.
+	// Override the server's defaults, because these settings decide the format of texts and times.
 	for name, value := range map[string]string{"client_encoding": "UTF8", "datestyle": "ISO", "timezone": "UTC"} {
 		config.RuntimeParams[name] = value
 	}
@@ -111,8 +111,7 @@ func (s *Source) place() string {
 	return fmt.Sprintf("the database %q at %s", s.config.Database, s.config.Host)
 }
 
-// Name is under what the cluster remembers how far an import of the source has come, unless it is told another name:
-// two databases never have the same one.
+// Name returns the default name under which the cluster stores the import's progress. It is different for each database.
 func (s *Source) Name() string {
 	digest := sha256.Sum256(fmt.Appendf(nil, "%q %d %q %q", s.config.Host, s.config.Port, s.config.Database, cmp.Or(s.mapping.Schema, s.schema)))
 	if s.identity != "" {
@@ -131,7 +130,7 @@ func (s *Source) Name() string {
 	return plain[:min(len(plain), 40)] + "-" + hex.EncodeToString(digest[:4])
 }
 
-// count counts the rows that there are to read, for those who wait.
+// count counts the rows to read, for progress reports.
 func (s *Source) count(ctx context.Context, conn *pgx.Conn) error {
 	for shape, t := range s.tables {
 		if !shape.ofRows() {
@@ -228,7 +227,7 @@ func (s *Source) HashOf(ctx context.Context, login string) (hash string, found b
 	if _, ok := users.at["password_hash"]; !ok || len(named) == 0 {
 		return "", false, nil
 	}
-	// Of several rows the one counts that can log in, and a name before an address.
+	// If several rows match, prefer a user who can sign in, and then a match by username.
 	sql := fmt.Sprintf("SELECT coalesce(%s::text, '') FROM %s WHERE (%s) AND NOT %s ORDER BY CASE WHEN %s THEN 1 ELSE 0 END, CASE WHEN %s THEN 0 ELSE 1 END LIMIT 1",
 		users.text("password_hash"), users.sql(), strings.Join(named, " OR "), users.gone, users.out, named[0])
 	err = conn.QueryRow(ctx, sql, login).Scan(&hash)

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// streamTick is how soon a stream answers to what happens here, while it waits for the source.
+	// streamTick is how often a stream checks for local events while it waits for the source.
 	streamTick = 50 * time.Millisecond
-	// streamSign is how often the source is told that somebody is there: it gives up after wal_sender_timeout, 60 s.
+	// streamSign is the keepalive interval. The source disconnects after wal_sender_timeout, 60 s by default.
 	streamSign = 10 * time.Second
 )
 
@@ -39,8 +39,8 @@ type stream struct {
 // streamed is a table of the plan as the stream has it.
 type streamed struct {
 	table *table     // nil: it is not of the plan
-	owner *tableSpec // of what its rows are or belong to
-	at    int        // column that holds the id of that
+	owner *tableSpec // the kind of row to sync when this table changes
+	at    int        // index of the column with that row's ID
 	name  string
 }
 
@@ -96,7 +96,7 @@ func (f *stream) run(ctx context.Context) error {
 	for {
 		_, _, received := f.changes.waiting()
 		hurry := f.wanted.Load() > uint64(received)
-		// A source that is asked where it is answers at once; it must have time for its log between two answers.
+		// The source replies to each request at once. Space the requests out, so that it has time to process its log.
 		hurry = hurry && time.Since(told) > streamTick
 		if now := f.kept.Load(); hurry || now != kept || time.Since(told) > streamSign {
 			if err := f.sign(ctx, pglogrepl.LSN(now), hurry); err != nil {
@@ -127,7 +127,7 @@ func (f *stream) run(ctx context.Context) error {
 	}
 }
 
-// sign tells the source that we are there, and up to where it can forget its log.
+// sign sends a keepalive with the LSN up to which the source may discard its log.
 func (f *stream) sign(ctx context.Context, kept pglogrepl.LSN, answer bool) error {
 	return pglogrepl.SendStandbyStatusUpdate(ctx, f.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: kept, ReplyRequested: answer})
 }
@@ -178,7 +178,7 @@ func (f *stream) decode(data []byte) error {
 		return f.relation(m)
 	case *pglogrepl.InsertMessage:
 		return f.touch(m.RelationID, m.Tuple)
-	case *pglogrepl.UpdateMessage: // the old row comes where its id is another one
+	case *pglogrepl.UpdateMessage: // includes the old row if the ID changed
 		return f.touch(m.RelationID, m.OldTuple, m.NewTuple)
 	case *pglogrepl.DeleteMessage:
 		return f.touch(m.RelationID, m.OldTuple)
@@ -230,7 +230,7 @@ func (f *stream) touch(relation uint32, tuples ...*pglogrepl.TupleData) error {
 	return nil
 }
 
-// owner is what a row of the table is sent as, and the column with the id of that: a link belongs to the row that holds it.
+// owner returns the kind of row to sync when the table changes, and the column with its ID. A link is synced with its owner.
 func (t *table) owner() (s *tableSpec, column string) {
 	return t.tableSpec.rowKind().shape, t.columns[t.at[t.tableSpec.fields[0].name]]
 }

@@ -38,7 +38,7 @@ type SyncOptions struct {
 	UntilIdle    bool          // end when the cluster has caught up
 	// Confirmed allows, once, what a [MassDeletionError] has reported: the number of rows by table.
 	Confirmed map[string]int
-	// Status is called whenever something has come of it, and once a second.
+	// Status is called after any progress, and once a second.
 	Status func(SyncStatus)
 }
 
@@ -83,8 +83,8 @@ type syncer struct {
 	tablesReviewed     time.Time          // see reviewTablesWhenDue
 }
 
-// syncPlace is how far a sync has come, as the cluster keeps it beside the rows. An import of the same name has its own words
-// for that, so that each knows what the other has done: see parsePlace.
+// syncPlace is a sync's position, which the cluster stores with the rows. An import of the same name uses a different cursor
+// format, so each can recognize the other's cursor: see parsePlace.
 type syncPlace struct {
 	phase  string // copying, following or polling; "" = no sync has been
 	lsn    pglogrepl.LSN
@@ -117,7 +117,7 @@ func dash(text string) string {
 	return text
 }
 
-// parsePlace returns also the number of the last request, which the next one must not have.
+// parsePlace parses a sync's cursor. part is the number of the last request, which the next request must not reuse.
 func parsePlace(cursor string) (p syncPlace, part int) {
 	rest, ok := strings.CutPrefix(cursor, syncCursor)
 	words := strings.SplitN(rest, " ", 6)
@@ -137,7 +137,7 @@ func parsePlace(cursor string) (p syncPlace, part int) {
 	return p, part
 }
 
-// SlotName is the slot of a sync that is told no other one.
+// SlotName returns the default name of a sync's replication slot.
 func SlotName(source string) string {
 	plain := strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '_' {
@@ -159,7 +159,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 	if o.Publication == "" {
 		o.Publication = DefaultPublication
 	}
-	// They come from those who follow and from those who guard.
+	// Serialize the callbacks, because both the sync loop and the guard call them.
 	var one sync.Mutex
 	if say := o.Say; say != nil {
 		o.Say = func(text string) {
@@ -238,8 +238,8 @@ func (y *syncer) run(ctx context.Context) error {
 	return y.poll(ctx)
 }
 
-// prepare sees that there are a publication and a slot. A slot from which the cluster cannot go on is fresh: all of the
-// source is read once more before it is followed.
+// prepare ensures that a publication and a slot exist. If the cluster can't resume from the slot, fresh says why,
+// and the whole source must be read again first.
 func (y *syncer) prepare(ctx context.Context) (fresh string, err error) {
 	err = y.steadily(ctx, func() error {
 		conn, err := dial(ctx, y.source.config)
@@ -263,7 +263,7 @@ func (y *syncer) prepare(ctx context.Context) (fresh string, err error) {
 	return fresh, err
 }
 
-// slot sees that there is a slot, and says why the cluster cannot go on from where it was, if it cannot.
+// slot ensures that the slot exists. If the cluster can't resume from its last position, fresh says why.
 func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fresh string, err error) {
 	is, err := slotOf(ctx, conn, y.o.Slot)
 	if err != nil {
@@ -370,7 +370,8 @@ func (e *slotError) Error() string {
 		"Raise the limit on the backlog, or find out why the sync fell behind. Then run keystone import and keystone sync again"
 }
 
-// guard looks at the slot, and at the tables, which a migration may make unfit for publishing, until the context ends. A source that is away fills no disk; whoever follows it notices.
+// guard watches the slot's backlog until the context ends. It also watches the tables, which a migration may make unpublishable.
+// It ignores connection errors: a source that is down fills no disk, and the sync loop notices the outage.
 func (y *syncer) guard(ctx context.Context) error {
 	var conn *pgx.Conn
 	defer func() {
@@ -445,7 +446,7 @@ func (y *syncer) count(answer api.ImportResponse, refused int) {
 	})
 }
 
-// steadily does something with the source, again and again while it is away and the patience lasts.
+// steadily calls use, and retries while the source is unavailable, for up to Patience.
 func (y *syncer) steadily(ctx context.Context, use func() error) error {
 	var since time.Time
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {

@@ -13,9 +13,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// copy reads all of the source once, after its slot was made and before it is followed. What changes meanwhile is in the log
-// behind the slot, so that nothing is lost between the two; and rows that an import has brought are the same, and cost
-// little. A copy that was broken off goes on behind the last row that the cluster has.
+// copy reads the whole source once, after the slot is created and before streaming begins. The slot retains concurrent changes,
+// so none are lost. Rows that were already imported are unchanged and cost little. An interrupted copy resumes after the last
+// row that the cluster has.
 func (y *syncer) copy(ctx context.Context) error {
 	y.status.set(func(s *SyncStatus) { s.Phase = copying })
 	if err := y.everything(ctx, y.kept.copied); err != nil {
@@ -27,7 +27,7 @@ func (y *syncer) copy(ctx context.Context) error {
 	return err
 }
 
-// everything makes the cluster what the source is now, behind a position: rows that are gone, then all that are there.
+// everything does a full sync: it deletes the rows that are gone from the source, and then sends all rows after the position.
 func (y *syncer) everything(ctx context.Context, from position) error {
 	y.read.disconnect(ctx)       // a snapshot of now
 	defer y.read.disconnect(ctx) // an open one would block migrations and vacuum at the source
@@ -73,11 +73,11 @@ func (y *syncer) everything(ctx context.Context, from position) error {
 	})
 }
 
-// deleteHeld deletes groups, roles and scopes that could not be deleted while other rows held them, now that these have come as well.
-// One whose name the source has again, under another id, has been taken over by that, and stays.
+// deleteHeld retries deleting groups, roles and scopes that were still in use, now that the referring rows have been sent.
+// If the source has reused a name under a new ID, the new row has taken over the cluster's row, which stays.
 func (y *syncer) deleteHeld(ctx context.Context, conn *pgx.Conn) error {
 	held := y.held
-	y.held = nil // what is refused now is told
+	y.held = nil // report refusals this time
 	defer func() { y.held = map[api.ImportDeleted]bool{} }()
 	p := &request{y: y}
 	if err := p.deleteHeldGroups(ctx, conn, held); err != nil {
@@ -193,8 +193,8 @@ func (y *syncer) brought(ctx context.Context, kind, after string) (page api.Impo
 	return page, err
 }
 
-// there tells which of the ids of the cluster the source has rows of. Where it calls these otherwise, all of its keys are read
-// once, into all.
+// there tells which of the cluster's IDs still exist in the source. If the ID column is not a uuid, it reads all keys once
+// and caches their cluster IDs in all.
 func (y *syncer) there(ctx context.Context, conn *pgx.Conn, s *tableSpec, ids []string, all map[iam.ID]struct{}) (map[string]bool, error) {
 	t := y.source.tables[s]
 	if t.native() {

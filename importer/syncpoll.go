@@ -15,12 +15,11 @@ import (
 	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
-// seen remembers what the rows of a source were like when they were sent, when polling: a digest of each, so that what is
-// read again and again is sent only when it has changed. It is nil where the log tells what has.
+// seen holds a digest of each row that was sent, so that polling sends only changed rows. It is nil with logical replication.
 type seen struct {
 	seed maphash.Seed
 	rows map[seenKey]uint64
-	sent int // rows, since somebody asked
+	sent int // rows sent in the current poll
 }
 
 type seenKey struct{ kind, id string }
@@ -28,7 +27,7 @@ type seenKey struct{ kind, id string }
 // deletedDigest is that of a row which is deleted.
 const deletedDigest = 1
 
-// sift leaves in a request what is not known yet, and returns the digests of that.
+// sift removes unchanged rows from a request, and returns the digests to record once it succeeds.
 func (s *seen) sift(r *api.ImportRequest) map[seenKey]uint64 {
 	if s == nil {
 		return nil
@@ -53,8 +52,8 @@ func (s *seen) sift(r *api.ImportRequest) map[seenKey]uint64 {
 	return news
 }
 
-// noteRefused takes note of a row that the cluster has refused. It comes again with each poll, which does not mean that the source
-// has changed. Its earlier form is news again too, because the cluster may have applied a part of the row.
+// noteRefused records that the cluster refused a row. The row is resent with each poll, so it must not count as a change.
+// Its previous digest is invalidated, because the cluster may have applied part of the row.
 func (s *seen) noteRefused(key seenKey) {
 	if s == nil {
 		return
@@ -83,7 +82,7 @@ func (s *seen) learn(news map[seenKey]uint64) {
 	}
 }
 
-// restShare is what of its time the source is left alone: polls of a large one take long, and must not become its load.
+// restShare is the minimum ratio of pause to polling time, so that slow polls don't overload a large source.
 const restShare = 9
 
 // poll follows a source that tells of no changes: every few seconds by updated_at, and now and then by looking at all rows,
@@ -120,7 +119,7 @@ func (y *syncer) poll(ctx context.Context) error {
 	}
 }
 
-// rest waits, and says every second how old what the cluster has is.
+// rest waits, and reports the lag every second.
 func (y *syncer) rest(ctx context.Context, polled time.Time, d time.Duration) error {
 	for end := time.Now().Add(d); ; {
 		left := time.Until(end)
@@ -167,8 +166,8 @@ func (y *syncer) clock(ctx context.Context) (now time.Time, err error) {
 	return now, err
 }
 
-// updated sends the rows whose updated_at is later. It is that of the beginning of a transaction, or of the application's
-// clock, and others see it when the transaction ends: so polls overlap, and what was seen is not sent again.
+// updated sends the rows with updated_at after since. That column has the transaction's start time or the application's time,
+// but becomes visible only at commit. So polls overlap, and rows that were already sent are skipped.
 func (y *syncer) updated(ctx context.Context, since time.Time) error {
 	p, gone := &request{y: y}, map[*tableSpec][]string{}
 	for _, s := range sendOrder {
@@ -183,7 +182,7 @@ func (y *syncer) updated(ctx context.Context, since time.Time) error {
 			continue
 		}
 		if at, ok := t.at["updated_at"]; !ok || !t.isTime(at) {
-			continue // it is known when everything is looked at
+			continue // the next full comparison finds its changes
 		}
 		after := [2]string{since.UTC().Format("2006-01-02 15:04:05.999999"), ""}
 		for {
@@ -243,7 +242,7 @@ func (r *reader) updatedAfter(ctx context.Context, conn *pgx.Conn, t *table, aft
 	return page, r.link(ctx, conn, t, page)
 }
 
-// DropSync removes what a sync has left at the source, which keeps its log for it otherwise.
+// DropSync removes a sync's slot and the default publication, so that the source stops retaining its log.
 func (s *Source) DropSync(ctx context.Context, slot, publication string) (slotDropped, publicationDropped bool, err error) {
 	if slotDropped, err = s.dropSlot(ctx, slot); err != nil || publication != DefaultPublication {
 		return slotDropped, false, err // another publication was made by others

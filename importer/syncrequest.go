@@ -9,8 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// request fills requests with rows. As long as there is more to come, a row whose name is another's waits for the end:
-// the other may be one of those that come, and give the name up.
+// request collects rows into requests. A row whose name is taken is retried at the end, because a later row may free the name.
 type request struct {
 	y      *syncer
 	single bool // all fits into one request, within which the cluster sorts names out
@@ -81,7 +80,7 @@ func (p *request) end(ctx context.Context, conn *pgx.Conn) error {
 	return p.y.settle(ctx, conn, p.waits)
 }
 
-// settle sends rows again whose names were another's when they came.
+// settle resends the rows that were refused because of a conflict.
 func (y *syncer) settle(ctx context.Context, conn *pgx.Conn, waits []rowKey) error {
 	for chunk := range slices.Chunk(waits, y.o.Batch) {
 		last := &request{y: y, single: true}
@@ -114,7 +113,7 @@ func idsOf(s *tableSpec, rows []rowKey) (ids []string) {
 	return ids
 }
 
-// maxRetry bounds the rows whose names were another's, and that are tried again with later ones.
+// maxRetry limits how many conflicting rows are remembered for a retry in later rounds.
 const maxRetry = 1000
 
 func (y *syncer) remember(refused []rowKey) {
@@ -125,8 +124,8 @@ func (y *syncer) remember(refused []rowKey) {
 	}
 }
 
-// ship has a batch kept and returns the rows that were refused because of others. Where these are on hold, they come once
-// more, and what is to be said of them is said then.
+// ship sends a batch and returns the rows that were refused because of a conflict. With hold, the caller will resend these rows,
+// so their notes are not reported yet.
 func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold bool) (waits []rowKey, err error) {
 	news := y.seen.sift(&b.request)
 	y.count(api.ImportResponse{}, b.refused)
@@ -149,7 +148,7 @@ func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold boo
 			delete(news, seenKey{n.Kind, n.ID}) // it is sent again
 			y.held[api.ImportDeleted{Kind: n.Kind, ID: n.ID}] = true
 			later++
-			continue // which is decided when those who hold it have come
+			continue // deleteHeld retries once the referring rows have been sent
 		}
 		if n.Outcome == api.ImportRefused {
 			delete(news, seenKey{n.Kind, n.ID})
@@ -159,7 +158,7 @@ func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold boo
 			waits = append(waits, key)
 			if y.retry[key] || hold {
 				later++
-				continue // which was said when it came, or is when it is decided
+				continue // already reported, or will be after the retry
 			}
 		}
 		if err := y.note(n); err != nil {

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// idleStep is how much of the log may pass that is about other tables before the cluster notes that it has: the
-	// source keeps so much in vain.
+	// idleStep is how much log about other tables may accumulate before the cluster advances its position.
+	// Until then, the source retains that log needlessly.
 	idleStep = 16 << 20
-	// flushTimeout is how soon the source writes to its log what others see already, with synchronous_commit=off.
+	// flushTimeout is how long the source may take to flush a commit that is already visible, with synchronous_commit=off.
 	flushTimeout = time.Second
-	// roundPause is how often it is looked whether there is something to do.
+	// roundPause is the interval between checks for new changes.
 	roundPause = 20 * time.Millisecond
 )
 
@@ -34,8 +34,7 @@ func (y *syncer) follow(ctx context.Context) error {
 // errIdle ends a sync that was to end when there is nothing left to do.
 var errIdle = errors.New("idle")
 
-// connected follows the source for as long as its connections last. What was received and not kept comes again with
-// the next ones.
+// connected follows the source until a connection breaks. Changes that the cluster has not stored arrive again after reconnecting.
 func (y *syncer) connected(ctx context.Context) error {
 	f, err := y.source.openStream(ctx, y.o.Slot, y.o.Publication, y.kept.lsn, y.o.Sessions)
 	if err != nil {
@@ -65,10 +64,9 @@ func (y *syncer) connected(ctx context.Context) error {
 	return err
 }
 
-// round brings the cluster from what the source was at one moment to what it is at a later one. The log tells which rows
-// have changed between the two; what they are, with their roles and scopes, is read in a snapshot of the later moment. So
-// whoever looks at the cluster between two rounds sees the source as it was after some transaction, whole, and no name
-// is in the way of another that has left it. It does no harm to do a round twice: rows become what they are.
+// round advances the cluster to a later snapshot of the source. The log tells which rows have changed. Their values, roles and
+// scopes are read from the snapshot. So between rounds the cluster shows a transactionally consistent state of the source,
+// and a name that was freed causes no conflict. Rounds are idempotent.
 func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 	waiting, oldest, received := f.changes.waiting()
 	y.status.behind(y.kept.lsn, oldest)
@@ -78,7 +76,7 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 		}
 		return wait.Sleep(ctx, roundPause)
 	}
-	// First up to here, which may take long after a pause, and while which no snapshot should hold up the source.
+	// Catch up before opening the snapshot. That can take long after a pause, and an open snapshot would hold up the source.
 	if err := y.reach(ctx, f, conn, 0); err != nil {
 		return err
 	}
@@ -125,9 +123,8 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 	return y.keep(ctx, f, now.upTo)
 }
 
-// reach waits until everything up to a place in the source's log has been received; 0 is its present end. What is not
-// written to the disk of the source is not sent either, and may never be, as the changes of a transaction that is still
-// open: after a while, what is written is enough.
+// reach waits until the log has been received up to an LSN; 0 means its current end. The source sends only flushed log, and may
+// never flush the changes of an open transaction. So after flushTimeout, reaching the flushed position is enough.
 func (y *syncer) reach(ctx context.Context, f *stream, conn *pgx.Conn, to pglogrepl.LSN) error {
 	end := func(which string) (pglogrepl.LSN, error) {
 		var text string
@@ -161,8 +158,7 @@ func (y *syncer) reach(ctx context.Context, f *stream, conn *pgx.Conn, to pglogr
 	}
 }
 
-// keep notes in the cluster how far it has come, and lets the source forget its log up to there: in this order, so that
-// what is lost in a crash is never gone at both.
+// keep stores the position in the cluster, and only then lets the source discard its log up to there, so a crash loses nothing.
 func (y *syncer) keep(ctx context.Context, f *stream, lsn pglogrepl.LSN) error {
 	if lsn <= y.kept.lsn && y.part == 0 {
 		return nil
@@ -179,8 +175,8 @@ func (y *syncer) keep(ctx context.Context, f *stream, lsn pglogrepl.LSN) error {
 	return nil
 }
 
-// request has rows kept. Those of one round need not fit into one request: its cursor stays where the round began, with
-// the number of the request, until the last one. The answer's notes are passed on.
+// request sends rows to the cluster. A round may need several requests. Until the last request, the cursor keeps the round's
+// starting position, and only its request number changes. The caller handles the notes in the response.
 func (y *syncer) request(ctx context.Context, r api.ImportRequest, onConflict string, last bool) (answer api.ImportResponse, err error) {
 	if !last {
 		y.part++
@@ -194,13 +190,13 @@ func (y *syncer) request(ctx context.Context, r api.ImportRequest, onConflict st
 	return answer, nil
 }
 
-// clusterError is what the cluster said, or why it did not: asking the source again does not help.
+// clusterError marks a failed request to the cluster, for which retrying the source does not help.
 type clusterError struct{ error }
 
 // Unwrap returns the error itself.
 func (e *clusterError) Unwrap() error { return e.error }
 
-// note tells of a row.
+// note reports a note about a row.
 func (y *syncer) note(n api.ImportNote) error {
 	if y.o.Note == nil {
 		return nil
@@ -208,7 +204,7 @@ func (y *syncer) note(n api.ImportNote) error {
 	return y.o.Note(n)
 }
 
-// apply makes rows in the cluster what they are in a snapshot of the source, those that are not there any more among them.
+// apply updates or deletes the given rows in the cluster to match a snapshot of the source.
 func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []rowKey) error {
 	y.read.names = map[*tableSpec]map[string]string{} // of this snapshot
 	ids := map[*tableSpec][]string{}
@@ -266,7 +262,7 @@ func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []rowKey) error
 	return y.deleteHeld(ctx, conn)
 }
 
-// present are those of the ids that there are rows of.
+// present tells which of the IDs exist in the source.
 func (y *syncer) present(ctx context.Context, conn *pgx.Conn, s *tableSpec, ids []string) (map[string]bool, error) {
 	there := map[string]bool{}
 	t := y.source.tables[s]

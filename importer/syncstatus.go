@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// statusBoard is where those who follow and those who guard write what is to be shown.
+// statusBoard holds the status that both the sync loop and the guard update.
 type statusBoard struct {
 	mu     sync.Mutex
 	status SyncStatus
@@ -31,7 +31,7 @@ func (b *statusBoard) get(now time.Time) SyncStatus {
 	return s
 }
 
-// behind notes what the cluster has and what it has not.
+// behind records the cluster's position and the commit time of the oldest pending change.
 func (b *statusBoard) behind(lsn pglogrepl.LSN, oldest time.Time) {
 	b.set(func(s *SyncStatus) {
 		b.lsn, b.oldest = lsn, oldest

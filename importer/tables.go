@@ -18,10 +18,10 @@ type column struct {
 // target is a table that an export writes. Columns that others added to it are left alone.
 type target struct {
 	name    string
-	owner   string // the column with the id of the user, role … of whom a row tells
+	owner   string // the column with the ID of the user, role, etc. that a row belongs to
 	key     []string
 	unique  []string // columns of which no two rows may have the same value, beside the key
-	once    []string // columns that are written with a new row alone
+	once    []string // columns that are written only on insert
 	columns []column
 }
 
@@ -148,8 +148,8 @@ type present struct {
 
 const useFittingDatabase = "Use an empty database, or one that matches the page \"PostgreSQL schema\" in the manual"
 
-// checkTables says what keeps the tables that are there from being written to: those of the old system
-// may differ from the documented schema. A table that is missing is right, for it will be made.
+// checkTables checks that an export can write to the existing tables, which may differ from the documented schema if the old
+// system created them. Missing tables are fine, because they will be created.
 func checkTables(ctx context.Context, conn *pgx.Conn) error {
 	for _, t := range documented {
 		found, kind, err := describe(ctx, conn, t.name)

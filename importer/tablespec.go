@@ -180,7 +180,7 @@ func (s *tableSpec) nameForm() func(string) error {
 	return iam.CheckScopeName
 }
 
-// linked is the table of what a row of this one holds, and the table that the names of that are in.
+// linked returns this table's link table and the table that it points to, such as user_roles and roles for users.
 func (s *tableSpec) linked() (of, named *tableSpec) {
 	switch s {
 	case rolesShape:

@@ -110,8 +110,8 @@ func refusalOf(e *pgconn.PgError, user string) error {
 // oldest is the first version of PostgreSQL that the export is tested with, in its own numbers.
 const oldest = 14_00_00
 
-// writable says what keeps a database from being migrated. PostgreSQL would tell as well, but goose takes its refusal for
-// the trace of somebody who migrates at the same time, and tries again for a while.
+// writable checks that a database can be migrated. PostgreSQL would refuse too, but goose mistakes that error for
+// a concurrent migration and keeps retrying for a while.
 func writable(ctx context.Context, conn *pgx.Conn) error {
 	var version int
 	var schema string

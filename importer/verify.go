@@ -14,10 +14,10 @@ import (
 
 // VerifyOptions says how two sides are compared.
 type VerifyOptions struct {
-	// Name is that of the import, from which ids are made where the source has others than UUIDs; "" = [Source.Name].
+	// Name is the import's name, used to derive IDs for keys that are not UUIDs; "" = [Source.Name].
 	Name string
-	// Strict counts what a cluster does by itself once it is in use as a difference as well: rows of its own, which no
-	// import brought, and logins, passwords and counters that moved on.
+	// Strict also counts changes from normal use of the cluster as differences: rows that were not imported, and newer
+	// sign-ins, passwords and counters.
 	Strict bool
 	// Most is how many differences are listed; all are counted.
 	Most int
@@ -25,7 +25,7 @@ type VerifyOptions struct {
 	Progress func(kind string, rows int64)
 }
 
-// Verification is what a comparison came to.
+// Verification is the result of a comparison.
 type Verification struct {
 	Index       uint64         `json:"index"` // of the log entry up to which the cluster was looked at
 	Same        bool           `json:"same"`  // there is no difference
@@ -58,7 +58,7 @@ const (
 	Unrepresentable = "cannot be imported"
 )
 
-// Difference is one row that is not the same on both sides. It names members and never says what stands in them.
+// Difference is a row that differs between the source and the cluster. It names the fields, but never includes their values.
 type Difference struct {
 	Kind   string   `json:"kind"`
 	ID     string   `json:"id"` // at the source, or in the cluster where it is there alone
@@ -67,7 +67,7 @@ type Difference struct {
 	Reason string   `json:"reason,omitempty"` // why it cannot be imported
 }
 
-// findings is what comparing two rows came to.
+// findings is the result of comparing two rows.
 type findings struct {
 	fields                         []string
 	movedOn, mustReset, hashedAnew bool
@@ -79,7 +79,7 @@ func (f *findings) differ(field string, differs bool) {
 	}
 }
 
-// verifier is a comparison on its way.
+// verifier holds the state of one comparison.
 type verifier struct {
 	o      VerifyOptions
 	now    *side
@@ -133,7 +133,7 @@ func (v *verifier) compared(id string, f findings) {
 	}
 }
 
-// here counts a row that the cluster has and the source does not. One that an import brought was deleted there.
+// here counts a row that only the cluster has. If the row was imported, it has since been deleted from the source.
 func (v *verifier) here(kind iam.ImportKind, id iam.ID) {
 	v.kind.Cluster++
 	record, brought := v.now.Imported(kind, id)
@@ -227,7 +227,7 @@ func compareAll[S, T any](ctx context.Context, v *verifier, r *reader, what iam.
 	return oneByOne(ctx, v, what, source, k, compare)
 }
 
-// oneByOne looks for each row of the source in the cluster, and then for those that are there alone.
+// oneByOne looks up each source row in the cluster, and then finds the rows that only the cluster has.
 func oneByOne[S, T any](ctx context.Context, v *verifier, what iam.ImportKind, source iter.Seq2[sourced[S], error], k kind[T], compare func(*S, *T) findings) error {
 	v.begin(what.String())
 	seen := map[iam.ID]struct{}{}
@@ -292,7 +292,7 @@ func rowsOf[S any](ctx context.Context, r *reader, s *tableSpec, read func(*row)
 			for _, one := range page {
 				after, _ = one.value("id")
 				if one.gone {
-					continue // the cluster must not have it, which its own rows tell
+					continue // if the cluster still has it, the scan of the cluster reports that
 				}
 				found := sourced[S]{row: read(one)}
 				found.id = one.table.idOf(one.table.tableSpec, after)
@@ -368,7 +368,7 @@ func join[S, T any](ctx context.Context, v *verifier, kind iam.ImportKind, sourc
 	return nil
 }
 
-// byName compares roles, scopes or groups, which have other ids on both sides where the cluster had one of the name already.
+// byName matches roles, scopes or groups by name, because their IDs differ if the cluster had the name before the import.
 // There are never many of them.
 func byName[S, T any](v *verifier, kind iam.ImportKind, source iter.Seq2[sourced[S], error], cluster iter.Seq[T],
 	nameOf func(*S) string, nameHere func(*T) (string, iam.ID), compare func(*S, *T) findings,
@@ -409,7 +409,7 @@ func byName[S, T any](v *verifier, kind iam.ImportKind, source iter.Seq2[sourced
 	return nil
 }
 
-// sameNames compares names of what a row holds, of which the source may have some twice and in any order.
+// sameNames compares the names of a row's roles or scopes, ignoring order and duplicates.
 func (v *verifier) sameNames(theirs []string, ours []iam.ID) bool {
 	return slices.Equal(distinctNames(theirs), distinctNames(v.namesOf(ours)))
 }

@@ -61,7 +61,7 @@ func (v *verifier) adopted(kind iam.ImportKind, there string, here iam.ID) bool 
 	return !v.o.Strict && (record.Adopted || id != here)
 }
 
-// createdUnless leaves it to the cluster when a row was made that was adopted.
+// createdUnless returns the zero time for an adopted row, so that its creation time is not compared.
 func createdUnless(adopted bool, created time.Time) time.Time {
 	if adopted {
 		return time.Time{}
@@ -97,10 +97,10 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 	return f
 }
 
-// password compares what is kept of a password. The hash is another one where Keystone could not use the one that
-// came, where the user has a new password here, and where a login showed that it was weaker than the policy asks for.
+// password compares password hashes. They may differ if Keystone could not use the imported hash, if the user has set a new
+// password, or if a sign-in upgraded a hash that was weaker than the policy requires.
 func (v *verifier) password(f *findings, s *api.ImportUser, here *iam.User) {
-	// What a row without that time has is when it was made, as in the documented schema.
+	// password_changed_at defaults to the creation time, as in the documented schema.
 	changed, changedHere := iam.TimeOf(s.PasswordChangedAt), max(here.PasswordChangedAt, here.CreatedAt)
 	if changed == 0 {
 		changed = iam.TimeOf(s.CreatedAt)
@@ -110,7 +110,7 @@ func (v *verifier) password(f *findings, s *api.ImportUser, here *iam.User) {
 	case s.PasswordHash == iam.UnusableHash && !iam.Unusable(hash) && !v.passwordWasSetHere(s, here):
 		f.differ("password_hash", true)
 	case newer && !v.o.Strict:
-		// Nobody sets a hash that lets nobody in: it came so, from a source that does not say when.
+		// An unusable hash is not a password change: it was imported from a source without that timestamp.
 		f.mustReset = iam.Unusable(hash)
 		f.movedOn = !f.mustReset
 	case changedHere != changed:
@@ -145,8 +145,8 @@ func sameHash(there, here string) bool {
 	return kept == here
 }
 
-// hashedAnew tells whether the hash here can be of the same password: Keystone made it, with other parameters than
-// those of the source, at a login that the source does not know of. A hash that came to the wrong user fits none of that.
+// hashedAnew tells whether the cluster's hash may be a rehash of the same password: it is Argon2id, its parameters differ from the
+// source's, and the user has signed in since. These checks tell a rehash from a hash that was imported for the wrong user.
 func hashedAnew(s *api.ImportUser, here *iam.User) bool {
 	return strings.HasPrefix(here.PasswordHash, "$argon2id$") && parameters(here.PasswordHash) != parameters(s.PasswordHash) &&
 		here.LastLogin > iam.TimeOf(s.LastLogin)
@@ -207,7 +207,7 @@ func (v *verifier) secret(f *findings, s *api.ImportClient, here *iam.Client) {
 	}
 }
 
-// moves compares a time that a cluster which is in use moves on by itself.
+// moves compares a timestamp that advances during normal use of the cluster.
 func (v *verifier) moves(f *findings, field string, there time.Time, here iam.Time) {
 	if here > iam.TimeOf(there) && !v.o.Strict {
 		f.movedOn = true

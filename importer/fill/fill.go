@@ -31,7 +31,7 @@ var hashes = []string{
 	"$6$saltsaltsalt$l5lC1aJVodsZXBbhGEmDDxxV4fe2ETFH1KFY5OQCypRmxvBjDALMDkG79Jzr4QM3vLbi9ykJBN.AlFF911QCR1",
 }
 
-// What of a messy database is wrong with a row.
+// The faults that a row in a messy database can have.
 const (
 	CaseTwins     = "a username that differs from another one in letter case alone"
 	SharedEmail   = "an e-mail address of another user"
@@ -53,7 +53,7 @@ const EachFault = 10
 // Options say what is made.
 type Options struct {
 	Users, Roles, Clients int
-	Tokens                int // refresh tokens that are alive; as many again are not
+	Tokens                int // valid refresh tokens; the same number of expired tokens is added
 	Messy                 bool
 	Seed                  uint64
 }
@@ -64,7 +64,7 @@ type Filled struct {
 	Messy map[string][]string // ids of the users with each fault
 }
 
-// scopesOfRole and so on bound the links, of which real databases have few a row.
+// Limits on the links per row. Real databases have only a few.
 const (
 	scopesOfRole, rolesOfUser, scopesOfClient = 8, 3, 4
 	scopes                                    = 40
@@ -276,7 +276,7 @@ func (g *generator) fillClients(ctx context.Context, conn *pgx.Conn) error {
 	return copyRows(ctx, conn, "service_client_scopes", "service_client_id scope_id", len(links), func(i int) []any { return links[i] })
 }
 
-// fillTokens makes refresh tokens of the users: every other one is over.
+// fillTokens creates refresh tokens for the users. Half of the tokens are expired.
 func (g *generator) fillTokens(ctx context.Context, conn *pgx.Conn) error {
 	if g.o.Tokens == 0 {
 		return nil
