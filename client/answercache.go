@@ -11,11 +11,11 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// maxClockJump is by how much the time of day may move against the monotonic clock before leases and answers end.
+// maxClockJump is how far the wall clock may move against the monotonic clock before leases and cached answers expire.
 const maxClockJump = 250 * time.Millisecond
 
-// period is a time span that begins when a request is sent. Go's monotonic clock stands still while the machine sleeps and the time of
-// day can be set, so a period lasts only while both say so.
+// period is a time span that begins when a request is sent. Go's monotonic clock stops while the machine sleeps, and the wall clock
+// can be set, so a period is valid only while both clocks agree that it is.
 type period struct {
 	from  time.Time
 	lasts time.Duration
@@ -86,7 +86,7 @@ func (c *answerCache) currentStream() string {
 	return c.stream
 }
 
-// follow applies the notices of a poll that was sent at a moment, and takes its lease in the same step.
+// follow applies the notices and the lease from a poll's reply in one step. The lease starts when the poll was sent.
 func (c *answerCache) follow(sent time.Time, reply api.CacheLease) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -106,7 +106,7 @@ func (c *answerCache) follow(sent time.Time, reply api.CacheLease) {
 	c.tidy(time.Now(), 64)
 }
 
-// store keeps the answers to a request that was sent at a moment, as far as its terms allow.
+// store caches the answers that the terms allow. Their lifetimes start when the request was sent.
 func (c *answerCache) store(sent time.Time, tokens []string, answers []api.Introspection, terms *api.CacheTerms) {
 	if terms == nil || len(terms.Entries) != len(tokens) || len(answers) != len(tokens) {
 		return
@@ -177,7 +177,7 @@ func (c *answerCache) remove(token string) {
 	}
 }
 
-// cloneIntrospection keeps a handler that changes its answer from changing that of the next request.
+// cloneIntrospection makes a deep copy, so that a handler can't change the answer that later requests get.
 func cloneIntrospection(said api.Introspection) api.Introspection {
 	said.Audience, said.Roles, said.AMR = slices.Clone(said.Audience), slices.Clone(said.Roles), slices.Clone(said.AMR)
 	said.Confirmation, said.Actor = maps.Clone(said.Confirmation), maps.Clone(said.Actor)

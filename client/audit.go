@@ -14,16 +14,16 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// AuditQuery is what is looked for in the audit log. Zero fields ask for nothing in particular.
+// AuditQuery filters the audit log. Fields with a zero value are ignored.
 type AuditQuery struct {
 	From, To string // RFC 3339
-	Type     string // exact, or the beginning of types before a star, such as user.*
+	Type     string // an exact type, or a prefix followed by a star, such as user.*
 	Actor    string
 	Target   string
 	Result   string // success or refused
 	Search   string
 	Oldest   bool   // the oldest first
-	After    uint64 // of an export: behind that sequence number
+	After    uint64 // for exports: start after this sequence number
 	PerPage  int
 	Cursor   string // next_cursor of the page before
 
@@ -64,7 +64,7 @@ func (c *Client) AuditEvents(ctx context.Context, q AuditQuery) (out api.AuditEv
 	return out, err
 }
 
-// AuditCheckpoints returns what the audit log can be proven by, behind that sequence number.
+// AuditCheckpoints returns the checkpoints after a sequence number. They are used to verify the audit log.
 func (c *Client) AuditCheckpoints(ctx context.Context, after uint64) (out api.AuditCheckpoints, err error) {
 	err = c.call(ctx, http.MethodGet, AuditQuery{After: after}.path("/admin/audit/checkpoints"), nil, &out)
 	return out, err
@@ -73,8 +73,8 @@ func (c *Client) AuditCheckpoints(ctx context.Context, after uint64) (out api.Au
 // maxLine bounds one event of an export.
 const maxLine = 64 << 10
 
-// ExportAudit calls fn with each event, the oldest first, as one line of JSON without its end. The line is
-// good until fn returns. It takes as long as the log is long, so ctx needs no deadline.
+// ExportAudit calls fn with each event, oldest first, as one line of JSON without the newline. The line is valid until fn returns. The
+// duration depends on the size of the log, so ctx needs no deadline.
 func (c *Client) ExportAudit(ctx context.Context, q AuditQuery, fn func(line []byte) error) error {
 	return c.lines(ctx, q.path("/admin/audit/export"), fn)
 }

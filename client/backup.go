@@ -10,8 +10,8 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// Backup writes a copy of the whole state to w, as an archive that proves itself when it is unpacked. It takes
-// as long as there is much of it, so ctx needs no deadline. After an error what was written is of no use.
+// Backup writes the whole state to w, as an archive that is verified when it is unpacked. The duration depends on the amount of data,
+// so ctx needs no deadline. After an error, discard the output.
 func (c *Client) Backup(ctx context.Context, w io.Writer) error {
 	return c.copyOf(ctx, "/admin/backup", w)
 }
@@ -48,7 +48,7 @@ func (c *Client) copyOf(ctx context.Context, path string, w io.Writer) error {
 	return nil
 }
 
-// writing remembers an error of the writer, which says another thing than one of the connection.
+// writing records the writer's error, to tell it from a network error.
 type writing struct {
 	w   io.Writer
 	err error

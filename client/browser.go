@@ -28,7 +28,7 @@ func (c *Client) SignIn(ctx context.Context, username, password string) (cookies
 	return strings.Join(all, "; "), nil
 }
 
-// WithCookies returns a client that is a browser in which somebody has signed in.
+// WithCookies returns a client that sends the cookies of a signed-in browser.
 func (c *Client) WithCookies(cookies string) *Client { return c.with("Cookie", cookies) }
 
 // SignOut ends the browser session and the sessions of its applications.

@@ -35,7 +35,7 @@ func (c *Client) ServiceToken(ctx context.Context, r api.ServiceTokenRequest) (o
 	return out, err
 }
 
-// Introspect asks what a token says and whether it is good.
+// Introspect returns whether a token is active, and its claims.
 func (c *Client) Introspect(ctx context.Context, token string) (out api.Introspection, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/auth/introspect", api.IntrospectRequest{Token: token}, (*introspection)(&out))
 	return out, err
@@ -60,7 +60,7 @@ func (c *Client) introspectBatch(ctx context.Context, tokens []string) ([]api.In
 	return results, out.Cache, err
 }
 
-// Revoke makes a token dead. It succeeds for what is no token, too.
+// Revoke revokes a token. It also succeeds if the string is not a token.
 func (c *Client) Revoke(ctx context.Context, token string) error {
 	return c.call(ctx, http.MethodPost, base+"/auth/revoke", api.RevokeRequest{Token: token}, nil)
 }
@@ -73,7 +73,7 @@ func (c *Client) Logout(ctx context.Context, all bool) (int, error) {
 	return out.SessionsTerminated, err
 }
 
-// Register makes an account for whoever asks.
+// Register creates an account by self-registration.
 func (c *Client) Register(ctx context.Context, r api.RegisterRequest) (out api.User, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/users/register", r, &out)
 	return out, err
@@ -115,8 +115,7 @@ func (c *Client) Cluster(ctx context.Context) (out api.Cluster, err error) {
 	return out, err
 }
 
-// Health returns what the node says of itself. One that cannot answer correctly says so with an
-// *Error of status 503.
+// Health returns the node's health report. A node that cannot answer requests correctly returns an *Error with status 503.
 func (c *Client) Health(ctx context.Context) (out api.Health, err error) {
 	err = c.call(ctx, http.MethodGet, "/health", nil, &out)
 	return out, err

@@ -7,7 +7,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// SiteStatus returns how a site stands with its center.
+// SiteStatus returns the status of a site's relationship with its center.
 func (c *Client) SiteStatus(ctx context.Context) (out api.SiteStatus, err error) {
 	err = c.call(ctx, http.MethodGet, base+"/admin/center", nil, &out)
 	return out, err
@@ -25,7 +25,7 @@ func (c *Client) ImportFeed(ctx context.Context, r api.FeedRequest) (out api.Fee
 	return out, err
 }
 
-// SetSiteLink says at which URL a site asks for feeds, or with "" that they come as files.
+// SetSiteLink sets the URL from which a site fetches feeds. An empty link means that feeds arrive as files.
 func (c *Client) SetSiteLink(ctx context.Context, link string) (out api.SiteStatus, err error) {
 	err = c.call(ctx, http.MethodPut, base+"/admin/center/link", api.SiteLinkRequest{Link: link}, &out)
 	return out, err

@@ -29,9 +29,9 @@ type Client struct {
 	base   string
 	http   *http.Client
 	header http.Header
-	roots  *x509.CertPool // who may vouch for a node; nil: whom this machine trusts
+	roots  *x509.CertPool // trusted certificate authorities; nil: the system's
 
-	receipt *api.Effective // nil: nobody wants it
+	receipt *api.Effective // see WithReceipt; may be nil
 	retries bool           // see WithRetries
 	review  *Review        // nil: none. It is a pointer so that clients stay comparable
 }
@@ -39,7 +39,7 @@ type Client struct {
 // New returns a client of the node at http://host:port, https://host:port or unix:/path/of/socket.
 func New(address string) (*Client, error) { return NewTrusting(address, nil) }
 
-// NewTrusting is New for nodes for which one of the given authorities vouches; nil: one that this machine trusts.
+// NewTrusting is like New, but trusts the given certificate authorities. Nil means the system's.
 func NewTrusting(address string, roots *x509.CertPool) (*Client, error) {
 	transport := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
@@ -62,8 +62,8 @@ func NewTrusting(address string, roots *x509.CertPool) (*Client, error) {
 	return c, nil
 }
 
-// dialSocket opens a Unix socket. The system bounds the length of its name, not that of the way to
-// the folder that it lies in.
+// dialSocket connects to a Unix socket. The system limits the length of a socket's path, so a long path is reached through a file
+// descriptor of its folder.
 func dialSocket(ctx context.Context, path string) (net.Conn, error) {
 	var d net.Dialer
 	if len(path) <= 100 {
@@ -82,7 +82,7 @@ func (c *Client) WithToken(token string) *Client {
 	return c.with("Authorization", "Bearer "+token)
 }
 
-// At returns a client of another node that says of itself what this one does.
+// At returns a client for another node, with the same credentials and headers.
 func (c *Client) At(address string) (*Client, error) {
 	other, err := NewTrusting(address, c.roots)
 	if err != nil {
@@ -107,15 +107,15 @@ func (c *Client) WithCredentials(clientID, secret string) *Client {
 // for under the key. Each change needs a key of its own.
 func (c *Client) WithIdempotencyKey(key string) *Client { return c.with("Idempotency-Key", key) }
 
-// WithReceipt returns a client that notes where what it takes away holds, after each successful call
-// that does. Calls at the same time need a receipt each.
+// WithReceipt returns a client that fills in a receipt after each successful call that revokes access. The receipt shows where the
+// change is in effect. Concurrent calls need separate receipts.
 func (c *Client) WithReceipt(into *api.Effective) *Client {
 	changed := *c
 	changed.receipt = into
 	return &changed
 }
 
-// WithConsistency returns a client that says how true answers have to be: strict, local, or bounded; ms=500.
+// WithConsistency returns a client that requests a consistency level: "strict", "local" or "bounded; ms=500".
 func (c *Client) WithConsistency(level string) *Client { return c.with("Keystone-Consistency", level) }
 
 func (c *Client) with(name, value string) *Client {
@@ -134,7 +134,7 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any) err
 	return err
 }
 
-// tagged is call for whoever wants to know which version of a resource the answer holds.
+// tagged is like call, but also returns the response's ETag.
 func (c *Client) tagged(ctx context.Context, method, path string, in, out any) (tag string, err error) {
 	var text []byte
 	if in != nil {
@@ -196,7 +196,7 @@ func (c *Client) once(ctx context.Context, method, path string, in []byte, out a
 	return resp.Header.Get("ETag"), nil
 }
 
-// stream asks for an answer that may be larger than memory. Whoever reads it closes it.
+// stream returns the body of a response that may not fit in memory. The caller must close it.
 func (c *Client) stream(ctx context.Context, path string) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+path, nil)
 	if err != nil {
@@ -218,7 +218,7 @@ func (c *Client) stream(ctx context.Context, path string) (io.ReadCloser, error)
 	return nil, errorOf(resp, text)
 }
 
-// unreached drops the URL that net/http wraps around errors: with a socket it is made up.
+// unreached removes the URL that net/http adds to errors, because the URL of a Unix socket is only a placeholder.
 func unreached(err error) error {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {

@@ -34,7 +34,7 @@ func (q ListQuery) encode() string {
 	return "?" + v.Encode()
 }
 
-// inPath is a name as a part of a path: a slash in it must not be taken for one of the path's.
+// inPath returns the path of a named item. The name is escaped because it may contain a slash.
 func inPath(collection, name string) string {
 	return base + collection + "/" + url.PathEscape(name)
 }
@@ -51,24 +51,24 @@ func (c *Client) ClientByID(ctx context.Context, clientID string) (out api.Clien
 	return out, err
 }
 
-// ReplaceClient says everything about a client anew.
+// ReplaceClient replaces all settings of a client.
 func (c *Client) ReplaceClient(ctx context.Context, clientID string, r api.ReplaceClientRequest) (out api.Client, err error) {
 	err = c.call(ctx, http.MethodPut, inPath("/admin/clients", clientID), r, &out)
 	return out, err
 }
 
-// PatchClient changes what the request names of a client.
+// PatchClient updates the fields of a client that are set in the request.
 func (c *Client) PatchClient(ctx context.Context, clientID string, r api.PatchClientRequest) (out api.Client, err error) {
 	err = c.call(ctx, http.MethodPatch, inPath("/admin/clients", clientID), r, &out)
 	return out, err
 }
 
-// DeleteClient removes a client. Its tokens are dead.
+// DeleteClient removes a client, which invalidates its tokens.
 func (c *Client) DeleteClient(ctx context.Context, clientID string) error {
 	return c.call(ctx, http.MethodDelete, inPath("/admin/clients", clientID), nil, nil)
 }
 
-// SetLook changes the logo of Keystone's pages, or with a clientID how they look for people who come from that client.
+// SetLook changes the logo of Keystone's pages. With a clientID, it changes their appearance for that client's users.
 func (c *Client) SetLook(ctx context.Context, clientID string, r api.LookRequest) error {
 	path := base + "/admin/look"
 	if clientID != "" {
@@ -77,13 +77,13 @@ func (c *Client) SetLook(ctx context.Context, clientID string, r api.LookRequest
 	return c.call(ctx, http.MethodPut, path, r, nil)
 }
 
-// LockDownClient takes everything from a client that is in the wrong hands.
+// LockDownClient revokes all access of a compromised client.
 func (c *Client) LockDownClient(ctx context.Context, clientID string) (out api.SessionsEnded, err error) {
 	err = c.call(ctx, http.MethodPost, inPath("/admin/clients", clientID)+"/lock-down", nil, &out)
 	return out, err
 }
 
-// RevokeAll makes everything dead that the cluster has issued up to now.
+// RevokeAll revokes everything that the cluster has issued so far.
 func (c *Client) RevokeAll(ctx context.Context, reason string) (out api.Epoch, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/admin/cluster/epoch", api.RaiseEpochRequest{Reason: reason}, &out)
 	return out, err
@@ -118,13 +118,13 @@ func (c *Client) CreateRole(ctx context.Context, r api.RoleRequest) (out api.Rol
 	return out, err
 }
 
-// ReplaceRole says everything about a role anew.
+// ReplaceRole replaces all settings of a role.
 func (c *Client) ReplaceRole(ctx context.Context, name string, r api.RoleRequest) (out api.Role, err error) {
 	err = c.call(ctx, http.MethodPut, inPath("/admin/roles", name), r, &out)
 	return out, err
 }
 
-// PatchRole changes what the request names of a role.
+// PatchRole updates the fields of a role that are set in the request.
 func (c *Client) PatchRole(ctx context.Context, name string, r api.PatchRoleRequest) (out api.Role, err error) {
 	err = c.call(ctx, http.MethodPatch, inPath("/admin/roles", name), r, &out)
 	return out, err
@@ -147,7 +147,7 @@ func (c *Client) Scope(ctx context.Context, name string) (out api.Scope, err err
 	return out, err
 }
 
-// PatchScope changes what the request names of a scope.
+// PatchScope updates the fields of a scope that are set in the request.
 func (c *Client) PatchScope(ctx context.Context, name string, r api.PatchScopeRequest) (out api.Scope, err error) {
 	err = c.call(ctx, http.MethodPatch, inPath("/admin/scopes", name), r, &out)
 	return out, err
@@ -183,13 +183,13 @@ func (c *Client) RotateKey(ctx context.Context, r api.RotateKeyRequest) (out api
 	return out, err
 }
 
-// WithdrawKey forgets one signing key and every token that it signed.
+// WithdrawKey deletes a signing key, which invalidates every token that it signed.
 func (c *Client) WithdrawKey(ctx context.Context, id string) (out api.Keys, err error) {
 	err = c.call(ctx, http.MethodDelete, inPath("/admin/keys", id), nil, &out)
 	return out, err
 }
 
-// Stats returns how much there is.
+// Stats returns the numbers of users, clients and other records.
 func (c *Client) Stats(ctx context.Context) (out api.Stats, err error) {
 	err = c.call(ctx, http.MethodGet, base+"/admin/stats", nil, &out)
 	return out, err

@@ -19,7 +19,7 @@ func (c *Client) PromoteNode(ctx context.Context, name string) error {
 	return c.call(ctx, http.MethodPost, inPath("/admin/cluster/nodes", name)+"/promote", nil, nil)
 }
 
-// DemoteNode takes its vote from the node of that name.
+// DemoteNode makes the named node a non-voter.
 func (c *Client) DemoteNode(ctx context.Context, name string) error {
 	return c.call(ctx, http.MethodPost, inPath("/admin/cluster/nodes", name)+"/demote", nil, nil)
 }
@@ -48,7 +48,7 @@ func (c *Client) ChangeSettings(ctx context.Context, values map[string]*string) 
 	return out, err
 }
 
-// TransferLeadership has the node of that name lead, or any other one for "".
+// TransferLeadership makes the named node the leader. An empty name means any other node.
 func (c *Client) TransferLeadership(ctx context.Context, name string) (out api.Leadership, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/admin/cluster/transfer", api.TransferRequest{To: name}, &out)
 	return out, err

@@ -13,7 +13,7 @@ func (c *Client) Configuration(ctx context.Context) (out api.Configuration, err 
 	return out, err
 }
 
-// Apply makes the cluster match a configuration. The details of a refusal name members by their path, such as clients[2].scopes.
+// Apply makes the cluster match a configuration. Error details name fields by their path, such as clients[2].scopes.
 func (c *Client) Apply(ctx context.Context, r api.ApplyRequest) (out api.Applied, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/admin/configuration", r, &out)
 	return out, err

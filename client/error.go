@@ -18,8 +18,8 @@ type Error struct {
 	Description string
 	RequestID   string // finds the request in the node's log
 	Details     []api.FieldProblem
-	MFAToken    string        // continues a login that lacks a second factor …
-	Methods     []string      // … by one of these
+	MFAToken    string        // continues a login that needs a second factor
+	Methods     []string      // the second factors that this login accepts
 	RetryAfter  time.Duration // when trying again may help; zero when it was not said
 	LockedUntil time.Time     // for account_locked
 	Rule        string        // tells errors with the same code apart, such as api.RuleTaken; may be empty
@@ -50,8 +50,7 @@ func CodeOf(err error) string {
 	return ""
 }
 
-// errorOf makes an Error of an answer. Something in between may have answered in Keystone's place, so
-// the body may be anything.
+// errorOf converts a response to an Error. A proxy may have answered instead of Keystone, so the body may be anything.
 func errorOf(resp *http.Response, body []byte) *Error {
 	var p api.Problem
 	if json.Unmarshal(body, &p) != nil || p.Code == "" {

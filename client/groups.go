@@ -27,7 +27,7 @@ func (c *Client) CreateGroup(ctx context.Context, r api.GroupSpec) (out api.Grou
 	return out, err
 }
 
-// PatchGroup changes what the request names of a group.
+// PatchGroup updates the fields of a group that are set in the request.
 func (c *Client) PatchGroup(ctx context.Context, name string, r api.GroupSpec) (out api.Group, err error) {
 	err = c.call(ctx, http.MethodPatch, inPath("/admin/groups", name), r, &out)
 	return out, err
@@ -38,7 +38,7 @@ func (c *Client) DeleteGroup(ctx context.Context, name string) error {
 	return c.call(ctx, http.MethodDelete, inPath("/admin/groups", name), nil, nil)
 }
 
-// GroupMembers returns a part of the direct members of a group. Of the query, Cursor and PerPage count.
+// GroupMembers returns one page of a group's direct members. Only q.Cursor and q.PerPage are used.
 func (c *Client) GroupMembers(ctx context.Context, name string, q ListQuery) (out api.GroupMembers, err error) {
 	err = c.call(ctx, http.MethodGet, inPath("/admin/groups", name)+"/members"+q.encode(), nil, &out)
 	return out, err
@@ -61,7 +61,7 @@ func (c *Client) ExplainAccess(ctx context.Context, user, clientID, scope string
 	return out, err
 }
 
-// AccessReport returns a part of the people who can use a client. Of the query, Cursor and PerPage count.
+// AccessReport returns one page of the people who can use a client. Only q.Cursor and q.PerPage are used.
 func (c *Client) AccessReport(ctx context.Context, clientID string, q ListQuery) (out api.AccessReport, err error) {
 	err = c.call(ctx, http.MethodGet, inPath("/admin/clients", clientID)+"/access"+q.encode(), nil, &out)
 	return out, err

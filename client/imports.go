@@ -12,8 +12,8 @@ import (
 
 func importPath(source string) string { return base + "/admin/imports/" + url.PathEscape(source) }
 
-// Import sends a batch of rows of another system. One whose answer was lost is sent again as it is: the
-// refusal of the cursor then says that it was kept, or under the same idempotency key the first answer comes.
+// Import sends a batch of rows from another system. If the response is lost, send the same batch again. A rejected cursor then means
+// that the batch was stored. With the same idempotency key, the original response is returned instead.
 func (c *Client) Import(ctx context.Context, r api.ImportRequest) (out api.ImportResponse, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/admin/import", r, &out)
 	if lacksRefusedRows(err) { // the valid rows must still arrive
@@ -31,7 +31,7 @@ func lacksRefusedRows(err error) bool {
 		slices.Contains([]string{"refused_users", "blocked_users", "blocked_clients"}, refusal.Details[0].Field)
 }
 
-// ImportState tells how far the import of that name has come. There is none yet: an *Error of status 404.
+// ImportState returns the progress of the named import, or an *Error with status 404 if it has not started.
 func (c *Client) ImportState(ctx context.Context, source string) (out api.ImportState, err error) {
 	err = c.call(ctx, http.MethodGet, importPath(source), nil, &out)
 	return out, err
@@ -42,8 +42,8 @@ func (c *Client) ForgetImport(ctx context.Context, source string) error {
 	return c.call(ctx, http.MethodDelete, importPath(source), nil, nil)
 }
 
-// ImportedRows returns ids of rows of a kind that the import of that name has brought, behind the one that
-// was next in the answer before.
+// ImportedRows returns one page of the ids that the named import brought for a kind of row. To continue, pass the previous response's
+// "next" value as after.
 func (c *Client) ImportedRows(ctx context.Context, source, kind, after string) (out api.ImportedRows, err error) {
 	q := url.Values{"kind": {kind}}
 	if after != "" {
@@ -53,7 +53,7 @@ func (c *Client) ImportedRows(ctx context.Context, source, kind, after string) (
 	return out, err
 }
 
-// ImportFile uploads a file with people, and imports it or tells what would come of it.
+// ImportFile uploads a file of users, and imports it or previews the result.
 func (c *Client) ImportFile(ctx context.Context, r api.ImportFileRequest) (out api.ImportFileReport, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/admin/import/file", r, &out)
 	out.DeriveRules()

@@ -19,7 +19,7 @@ import (
 // limit. The error also wraps the last failure. Answer 503, never 401.
 var ErrUnavailable = errors.New("the token cannot be checked now")
 
-// IntrospectorConfig says whom an [Introspector] asks, and in whose name.
+// IntrospectorConfig holds the node addresses and the credentials of an [Introspector].
 type IntrospectorConfig struct {
 	// URLs are the addresses of the nodes, or that of their load balancer. The first is asked until it fails, then the next.
 	URLs []string
@@ -29,7 +29,7 @@ type IntrospectorConfig struct {
 	TokenFile string
 	// Audience is the name of this service. [Introspector.Require] refuses tokens that don't name it.
 	Audience string
-	// Roots are the authorities that may vouch for the nodes. Nil means those that this machine trusts.
+	// Roots are the trusted certificate authorities. Nil means the system's.
 	Roots *x509.CertPool
 	// Timeout is how long a caller waits at most. One node gets a third of it. Zero means six seconds, which outlasts an election.
 	Timeout time.Duration
@@ -43,7 +43,7 @@ type IntrospectorConfig struct {
 
 const (
 	defaultTimeout = 6 * time.Second
-	// maxRequests are under way at once. Tokens that arrive meanwhile form the next batch, so nobody waits for a batch to fill.
+	// maxRequests limits concurrent requests. Tokens that arrive meanwhile form the next batch, so nobody waits for a batch to fill.
 	maxRequests = 4
 	// maxBatchBytes keeps a request below the 512 KB that a node reads.
 	maxBatchBytes = 500 << 10
@@ -69,11 +69,11 @@ type Introspector struct {
 	mu      sync.Mutex
 	waiting []*question // the oldest first
 	senders int
-	turn    int   // how often a node was given up; the one to ask follows from it
+	turn    int   // counts failovers, and so selects the node to ask
 	failure error // the last one, until a node answers
 }
 
-// question is one caller's token on its way.
+// question is one caller's pending introspection.
 type question struct {
 	token string
 	gone  <-chan struct{} // closed when the caller waits no longer

@@ -7,8 +7,8 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// StartLoadTest exempts the users and clients whose names begin with that of a client from the rate limits, until that client is
-// deleted or the time is over.
+// StartLoadTest lifts the rate limits for users and clients whose names start with the given client's name, until that client is
+// deleted or the test expires.
 func (c *Client) StartLoadTest(ctx context.Context, clientID string, r api.LoadTestRequest) (out api.LoadTest, err error) {
 	err = c.call(ctx, http.MethodPost, inPath("/admin/clients", clientID)+"/load-test", r, &out)
 	return out, err

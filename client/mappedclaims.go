@@ -13,7 +13,7 @@ import (
 // structs that embed that type.
 type introspection api.Introspection
 
-// standardMembers are the members of an answer that have a field.
+// standardMembers are the JSON field names of api.Introspection.
 var standardMembers = sync.OnceValue(func() map[string]bool {
 	names := map[string]bool{}
 	for field := range reflect.TypeFor[api.Introspection]().Fields() {

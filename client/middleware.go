@@ -23,7 +23,7 @@ type callerKey struct{}
 // If Keystone cannot be asked, the answer is 503. If it refuses the introspector's own credentials, the answer is 500, and the
 // reason is logged with [slog.Default].
 //
-// A token that is bound to a certificate needs that one on the connection. One that is bound to a key (DPoP) is refused.
+// A certificate-bound token requires that certificate on the connection. A key-bound (DPoP) token is refused.
 func (i *Introspector) Require(scopes ...string) func(http.Handler) http.Handler {
 	return bearer.Require(scopes, func(w http.ResponseWriter, r *http.Request, token string) ([]string, *http.Request) {
 		said, err := i.Introspect(r.Context(), token)

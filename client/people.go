@@ -62,7 +62,7 @@ func (c *Client) User(ctx context.Context, ref string) (out api.User, err error)
 	return out, err
 }
 
-// UserVersion is User, and its version for WithIfMatch.
+// UserVersion is like User, but also returns the ETag for WithIfMatch.
 func (c *Client) UserVersion(ctx context.Context, ref string) (out api.User, tag string, err error) {
 	tag, err = c.tagged(ctx, http.MethodGet, userPath(ref), nil, &out)
 	return out, tag, err
@@ -85,7 +85,7 @@ func (c *Client) DeleteUser(ctx context.Context, ref string) error {
 	return c.call(ctx, http.MethodDelete, userPath(ref), nil, nil)
 }
 
-// LockDownUser takes everything from a user whose account is in the wrong hands.
+// LockDownUser revokes all access of a compromised account.
 func (c *Client) LockDownUser(ctx context.Context, ref string) (out api.SessionsEnded, err error) {
 	err = c.call(ctx, http.MethodPost, userPath(ref)+"/lock-down", nil, &out)
 	return out, err
@@ -97,7 +97,7 @@ func (c *Client) UnlockUser(ctx context.Context, ref string) (out api.User, err 
 	return out, err
 }
 
-// SetPassword gives a user another password; without one it is made, and returned only once.
+// SetPassword sets a user's password. If password is empty, one is generated and returned only once.
 func (c *Client) SetPassword(ctx context.Context, ref, password string) (out api.PasswordSet, err error) {
 	err = c.call(ctx, http.MethodPost, userPath(ref)+"/reset-password", api.SetPasswordRequest{NewPassword: password}, &out)
 	return out, err
@@ -137,7 +137,7 @@ func (c *Client) NewCodes(ctx context.Context, phone string) (out api.CodeSent, 
 	return out, err
 }
 
-// ConfirmCodes turns on codes by "email" or "sms", by the code that NewCodes had sent.
+// ConfirmCodes enables codes by "email" or "sms". It requires the code that NewCodes sent.
 func (c *Client) ConfirmCodes(ctx context.Context, method, code string) (out api.FactorAdded, err error) {
 	err = c.call(ctx, http.MethodPost, "/api/v1/factors/"+method+"/confirm", api.ConfirmCodeRequest{Code: code}, &out)
 	return out, err
@@ -176,7 +176,7 @@ func (c *Client) UserSessions(ctx context.Context, ref string) (out api.Sessions
 	return out, err
 }
 
-// AllSessions returns sessions of all users, the newest first, with this text anywhere. after is the Next of the answer before.
+// AllSessions searches the sessions of all users, newest first. To continue, pass the previous response's Next as after.
 func (c *Client) AllSessions(ctx context.Context, search, after string) (out api.UserSessions, err error) {
 	q := url.Values{"per_page": {"100"}, "search": {search}, "after": {after}}
 	err = c.call(ctx, http.MethodGet, base+"/admin/sessions?"+q.Encode(), nil, &out)
@@ -242,7 +242,7 @@ func (c *Client) RequestEmailVerification(ctx context.Context, email string) err
 	return c.call(ctx, http.MethodPost, base+"/users/email-verification/request", api.EmailRequest{Email: email}, nil)
 }
 
-// ConfirmEmail exchanges that token for the mark that the address is its user's.
+// ConfirmEmail marks an address as verified, using the token from RequestEmailVerification.
 func (c *Client) ConfirmEmail(ctx context.Context, token string) error {
 	return c.call(ctx, http.MethodPost, base+"/users/email-verification/confirm", api.ConfirmEmailRequest{Token: token}, nil)
 }

@@ -26,7 +26,7 @@ func (c *Client) CreateProvider(ctx context.Context, r api.ProviderRequest) (out
 	return out, err
 }
 
-// PatchProvider changes what the request names of an identity provider.
+// PatchProvider updates the fields of an identity provider that are set in the request.
 func (c *Client) PatchProvider(ctx context.Context, name string, r api.ProviderSettings) (out api.Provider, err error) {
 	err = c.call(ctx, http.MethodPatch, inPath("/admin/providers", name), r, &out)
 	return out, err

@@ -11,19 +11,18 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// WithRetries returns a client that sends a change again until it is answered, or until ctx ends. A busy node, a lost
-// connection and an election then cost time, and nobody has to find out whether the change was made: each gets an
-// idempotency key of its own, under which it is made once.
+// WithRetries returns a client that retries a change until it gets an answer or ctx ends. A busy node, a lost connection or an
+// election then only causes a delay. Each POST gets its own idempotency key, so it takes effect only once.
 func (c *Client) WithRetries() *Client {
 	changed := *c
 	changed.retries = true
 	return &changed
 }
 
-// shortestWait is between two attempts of which nobody said how far apart they should be.
+// shortestWait is the pause between attempts, unless the server asks for a longer one.
 const shortestWait = 250 * time.Millisecond
 
-// Repeated is an error after an attempt of which nobody knows what came of it: the change may have been made then.
+// Repeated wraps the last error when the outcome of an attempt is unknown, so the change may have been made.
 type Repeated struct{ Err error }
 
 func (e *Repeated) Error() string { return e.Err.Error() }

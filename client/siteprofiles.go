@@ -51,7 +51,7 @@ func (c *Client) CreateSiteProfile(ctx context.Context, r api.SiteProfileSpec) (
 	return out, err
 }
 
-// UpdateSiteProfile changes what the spec names, for all sites of the profile.
+// UpdateSiteProfile updates the fields that are set in the spec, for all sites of the profile.
 func (c *Client) UpdateSiteProfile(ctx context.Context, profile string, r api.SiteProfileSpec) (out api.SiteProfile, err error) {
 	err = c.call(ctx, http.MethodPatch, inPath("/admin/site-profiles", profile), r, &out)
 	return out, err

@@ -36,7 +36,7 @@ func (c *Client) AddSite(ctx context.Context, r api.SiteSpec) (out api.Site, err
 	return out, err
 }
 
-// UpdateSite changes what the spec names.
+// UpdateSite updates the fields that are set in the spec.
 func (c *Client) UpdateSite(ctx context.Context, site string, r api.SiteSpec) (out api.Site, err error) {
 	err = c.call(ctx, http.MethodPatch, sitePath(site), r, &out)
 	return out, err

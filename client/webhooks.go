@@ -25,7 +25,7 @@ func (c *Client) CreateWebhook(ctx context.Context, r api.WebhookSettings) (out 
 	return out, err
 }
 
-// PatchWebhook changes what the request names of a webhook.
+// PatchWebhook updates the fields of a webhook that are set in the request.
 func (c *Client) PatchWebhook(ctx context.Context, id string, r api.WebhookSettings) (out api.Webhook, err error) {
 	err = c.call(ctx, http.MethodPatch, inPath("/admin/webhooks", id), r, &out)
 	return out, err

@@ -6,10 +6,10 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// Activity returns what was counted in the hour that begins then.
+// Activity returns the counters for the hour that starts at the given time.
 func (r *Reader) Activity(hour iam.Time) (iam.Activity, bool) { return activity.get(r, timeKey(hour)) }
 
-// WalkActivity calls fn with the hours in which something was counted, from one time until before another.
+// WalkActivity calls fn for each hour in [from, to) that has counters.
 func (r *Reader) WalkActivity(from, to iam.Time, fn func(iam.Activity)) {
 	c := r.bucket(activity.bucket).cursor()
 	end := timeKey(to)

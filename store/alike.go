@@ -6,8 +6,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// RoleAlike returns the role whose name is the same but for letter case. A state of before may have several: then it
-// is one of them.
+// RoleAlike finds a role by name, ignoring case. Older data may have several matches, of which it returns one.
 func (r *Reader) RoleAlike(name string) (iam.Role, bool) {
 	return roles.by(r, "roles_by_name", r.alike("roles_by_name", name))
 }
@@ -22,9 +21,8 @@ func (r *Reader) ClientAlike(clientID string) (iam.Client, bool) {
 	return clients.by(r, "clients_by_client_id", r.alike("clients_by_client_id", clientID))
 }
 
-// alike finds a key of an index that is the text but for the case of ASCII letters, or nil. These names are ASCII,
-// and their order on disk is that of their bytes: so it tries both cases letter by letter, and goes on
-// only where keys begin so. An index of folded names would have to be made for every existing file.
+// alike returns an index key that equals text ignoring ASCII case, or nil. The names are ASCII and sorted by bytes, so it tries both
+// cases of each letter and follows only prefixes that exist. This avoids building an index of folded names for every existing file.
 func (r *Reader) alike(index, text string) []byte {
 	c := r.bucket(index).cursor()
 	var find func(prefix []byte) []byte

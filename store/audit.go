@@ -80,8 +80,7 @@ func (tx *Tx) TrimAudit(upTo uint64) {
 	}
 }
 
-// upTo returns the keys of a bucket up to that sequence number. They are taken first, because a cursor
-// does not bear the deletion of what it stands on.
+// upTo returns a bucket's keys up to a sequence number. They are collected first, because a deletion invalidates the cursor.
 func (tx *Tx) upTo(name string, sequence uint64) (keys [][]byte) {
 	c := tx.bucket(name).cursor()
 	last := sequenceKey(sequence)
@@ -91,9 +90,8 @@ func (tx *Tx) upTo(name string, sequence uint64) (keys [][]byte) {
 	return keys
 }
 
-// VerifyAudit follows the whole audit log of a store. signed tells what is wrong with the signature of a
-// checkpoint, and is nil where that cannot be known. The error is an *iam.AuditBreak where the log is not
-// what was written.
+// VerifyAudit verifies the whole audit log. signed checks a checkpoint's signature, and is nil if signatures cannot be checked. The
+// error is an *iam.AuditBreak if the log was altered.
 func (s *Store) VerifyAudit(signed func(iam.AuditCheckpoint) error) (*iam.AuditChain, error) {
 	chain := &iam.AuditChain{Signed: signed}
 	return chain, s.View(func(r *Reader) error {
@@ -105,8 +103,8 @@ func (s *Store) VerifyAudit(signed func(iam.AuditCheckpoint) error) (*iam.AuditC
 	})
 }
 
-// followAudit reads what lies in the file, whatever that is. A row must be the very bytes that Keystone
-// would write: what decoding passes over could otherwise be changed unseen.
+// followAudit verifies the stored rows without trusting them. Each must match Keystone's encoding byte for byte, or changes to bytes
+// that decoding ignores would go unnoticed.
 func (r *Reader) followAudit(chain *iam.AuditChain, meta Meta) error {
 	err := r.bucket(checkpoints.bucket).each(func(k, data []byte) error {
 		var c iam.AuditCheckpoint

@@ -11,11 +11,11 @@ import (
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
 )
 
-// The names, addresses and times of imported users come in no order, so each would have a page of its index rewritten. They wait in the
-// backlog instead. It is written into the indexes in laps, in the order of their keys, so that many entries share each page.
+// The names, addresses and times of imported users arrive unsorted, so each would rewrite an index page. They wait in the backlog
+// instead, which is moved into the indexes in passes ("laps") in key order, so that many entries share each page write.
 //
-// The file stays a whole state: the transaction that writes the rows also appends their index entries to the bucket backlog, from which
-// Open takes them. They are deleted there after a full lap. Reading some again that are in their index already does no harm.
+// The file always holds a complete state: the transaction that writes the rows also appends their index entries to the backlog bucket,
+// which Open reloads. They are deleted from it after a full lap. Reloading entries that are already indexed is harmless.
 
 const backlogBucket = "backlog"
 
@@ -24,18 +24,18 @@ const chunkBytes = 1900
 
 // backlogLimits can be lowered by tests.
 type backlogLimits struct {
-	bytes  int    // of the backlog, beyond which entries move on into their indexes
-	chunks uint64 // in the file, beyond which they move on as well: the same keys may come again and again
+	bytes  int    // backlog size above which entries move into their indexes
+	chunks uint64 // the same limit for chunks in the file, which can pile up when keys repeat
 	step   int    // entries that one transaction moves on top of what it adds
-	pack   int    // entries of an index in a layer, from which on they are packed
+	pack   int    // an index with this many entries in a layer is packed into a run
 }
 
 var usualBacklog = backlogLimits{bytes: 20 << 20, chunks: 64 << 10, step: 4096, pack: 256}
 
-// backlog is index entries that lie over the file and under the layers. It never changes. A nil one is empty.
+// backlog holds index entries that are newer than the file's indexes and older than the layers. It is immutable, and nil is empty.
 type backlog struct {
-	// runs are in the order of a lap. An empty one stays: while the bucket backlog has older entries of an index, newer ones must
-	// not pass them.
+	// runs are in lap order. Empty runs are kept: while the backlog bucket has older entries of an index, newer entries must not bypass
+	// the backlog.
 	runs []*run
 	// The lap goes on in this run, at this key.
 	lapRun int
@@ -48,7 +48,7 @@ type backlog struct {
 // command version 4 cannot read. No reader notices a difference.
 func (tx *Tx) InBulk() { tx.layers[0].bulk = true }
 
-// expectMore ends a transaction of bulk: it prepares for the next ones.
+// expectMore runs at the end of a bulk transaction, and prepares for the next ones.
 func (tx *Tx) expectMore(pack int) {
 	tx.layers[0].pack(pack)
 	if tx.names == nil && tx.Meta.Rows[users.bucket] <= filterUsers {
@@ -70,7 +70,7 @@ func (b *backlog) of(bucket string) *run {
 	return nil
 }
 
-// get is as of a layer.
+// get works like layer.get.
 func (b *backlog) get(bucket string, key []byte) (value []byte, found bool) {
 	if r := b.of(bucket); r != nil {
 		return r.get(key)
@@ -132,7 +132,7 @@ func (b *backlog) write(file *boltfile.Writer, l *layer, limits backlogLimits, d
 	return &next, err
 }
 
-// moveOn writes so many bytes into their indexes, in at most so many entries, and tells whether the lap has ended.
+// moveOn moves entries into their indexes until it reaches the byte or entry limit, and reports whether the lap has ended.
 func (b *backlog) moveOn(file *boltfile.Writer, size, entries int) (lapped bool, err error) {
 	for ; b.lapRun < len(b.runs) && size > 0 && entries > 0; b.lapRun, b.lapKey = b.lapRun+1, nil {
 		r := b.runs[b.lapRun]
@@ -178,7 +178,7 @@ func (b *backlog) deleteChunks(file *boltfile.Writer, before uint64) error {
 	return nil
 }
 
-// loadBacklog reads what a file was closed with.
+// loadBacklog reads the backlog that is saved in the file.
 func loadBacklog(file *boltfile.Tx) (*backlog, error) {
 	b := new(backlog)
 	c := file.Bucket(backlogBucket).Cursor()

@@ -24,7 +24,7 @@ func (r *Reader) BrowsersBySAML(provider iam.ID, nameID string, most int) []iam.
 	return only(browsers.under(r, "browsers_by_saml", samlName(provider, nameID)[0], most), r.sieve().browser)
 }
 
-// HasBrowsers tells whether the user has at least so many browser sessions, of which some may have ended and are not removed yet.
+// HasBrowsers reports whether the user has least or more browser sessions, counting ended ones that are not removed yet.
 func (r *Reader) HasBrowsers(user iam.ID, least int) bool {
 	return r.leads("browsers_by_user", user[:], least)
 }
@@ -94,7 +94,7 @@ func due[V any](r *Reader, t *table[V], index string, prefix []byte, before iam.
 	return rows
 }
 
-// Look returns how the hosted pages look for a client, which is named by the id of its row; zero: for all others.
+// Look returns the appearance of the hosted pages for a client's row id. The zero id selects the default.
 func (r *Reader) Look(client iam.ID) (iam.Look, bool) { return looks.get(r, client[:]) }
 
 // DeviceRequest returns the request of a device with that id.
@@ -123,7 +123,7 @@ func (tx *Tx) DeleteConsent(user, client iam.ID) { consents.remove(tx, pair(user
 // PutLook writes how the hosted pages look for a client.
 func (tx *Tx) PutLook(l iam.Look) { looks.put(tx, l) }
 
-// DeleteLook lets the hosted pages look for a client as for all others.
+// DeleteLook resets a client's hosted pages to the default appearance.
 func (tx *Tx) DeleteLook(client iam.ID) { looks.remove(tx, client[:]) }
 
 // NoticeCount is how many notices are waiting.

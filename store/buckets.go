@@ -330,7 +330,7 @@ var (
 		bucket: "notices",
 		key:    func(n *iam.LogoutNotice) []byte { return pair(n.Client, n.SID) },
 		indexes: []index[iam.LogoutNotice]{
-			// By client first: one that does not answer must not stand before the others.
+			// Sorted by client first, so that an unresponsive client does not delay the others.
 			{bucket: "notices_by_next", keys: func(n *iam.LogoutNotice) [][]byte {
 				return [][]byte{append(n.Client[:len(n.Client):len(n.Client)], timeKey(n.Next)...)}
 			}},
@@ -410,7 +410,7 @@ var sweepKey = []byte("sweep")
 
 func plain(s string) [][]byte { return [][]byte{[]byte(s)} }
 
-// digested gives texts of any length the one length that a non-unique index needs; "" is in none.
+// digested hashes a string to the fixed length that a non-unique index needs. An empty string is not indexed.
 func digested(s string) [][]byte {
 	if s == "" {
 		return nil
@@ -419,12 +419,12 @@ func digested(s string) [][]byte {
 	return [][]byte{sum[:]}
 }
 
-// samlName is somebody as a SAML identity provider names them.
+// samlName is the index key for a name ID at a SAML identity provider.
 func samlName(provider iam.ID, nameID string) [][]byte { return digested(string(provider[:]) + nameID) }
 
 func folded(s string) [][]byte { return plain(iam.Fold(s)) }
 
-// named is folded for names that not all rows have; "" is in no index.
+// named is like folded, but for optional names: an empty name is not indexed.
 func named(s string) [][]byte {
 	if s == "" {
 		return nil
@@ -471,7 +471,7 @@ func revocationKey(kind iam.RevocationKind, subject string) []byte {
 // pair is the key of a row that belongs to two others.
 func pair(a, b iam.ID) []byte { return append(a[:len(a):len(a)], b[:]...) }
 
-// subjectKey is who somebody is at a provider.
+// subjectKey is the index key for a subject at an identity provider.
 func subjectKey(provider iam.ID, subject string) [][]byte {
 	return digested(string(provider[:]) + subject)
 }

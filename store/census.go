@@ -12,7 +12,7 @@ type Census struct {
 	SSHKeys, PosixNames                int
 }
 
-// Census reads whole tables, so it is for a state that does not serve.
+// Census reads whole tables, so use it only on a store that is not serving requests.
 func (r *Reader) Census(now iam.Time) Census {
 	s := r.sieve()
 	epoch, _ := r.Epoch()

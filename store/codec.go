@@ -41,6 +41,6 @@ func Encode(v any) []byte { return must(encMode.Marshal(v)) }
 // indefinite lengths are errors.
 func Decode(data []byte, v any) error { return decMode.Unmarshal(data, v) }
 
-// DecodeStrict is Decode for log entries: a member that v does not have is an error. A newer version
-// wrote it and means something by it, so a node that passed over it would come to another state.
+// DecodeStrict is Decode for log entries: an unknown field is an error. A newer version wrote that field, so a node that ignored it
+// would diverge from the others.
 func DecodeStrict(data []byte, v any) error { return strictMode.Unmarshal(data, v) }

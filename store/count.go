@@ -33,8 +33,7 @@ type Counts struct {
 	Bytes int64
 }
 
-// Counts counts rows. Of users it looks at one member of each row, which takes most of a second for a
-// million of them, so callers remember what it found.
+// Counts counts rows. It decodes one field of every user, which takes almost a second per million users, so callers cache the result.
 func (r *Reader) Counts() (c Counts) {
 	meta, err := r.meta()
 	if err != nil {

@@ -20,9 +20,8 @@ const (
 	FactorTable        IDTable = "factors" // its keys begin with the ID of the user, which is the ID that Differences reports
 )
 
-// Differences calls fn with the id of each row that is not the same in the state before, and whether it is in this one,
-// in the order of ids until fn says no. Rows are compared as they lie there, for one encoding belongs to one row: no
-// row is decoded.
+// Differences calls fn, in id order, for each row that differs between before and r, until fn returns false. here reports whether r
+// has the row. The encoding is deterministic, so rows are compared without decoding them.
 func (r *Reader) Differences(before *Reader, of IDTable, fn func(id iam.ID, here bool) bool) {
 	old, now := before.bucket(string(of)).cursor(), r.bucket(string(of)).cursor()
 	was, then := old.First()

@@ -8,12 +8,12 @@ import (
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
 )
 
-// What was applied lies in memory for a moment, over the file, and goes into the file together with all that came
-// meanwhile: one sync of the disk for many batches. So the file is always some earlier state as a whole, its Meta
-// says which, and after a crash the log, which holds everything that was acknowledged, is applied again from there.
+// Applied changes are buffered in memory and flushed together in one transaction, so many batches share a disk sync. The file always
+// holds a complete earlier state, which its Meta identifies. After a crash, the log, which has every acknowledged change, is replayed
+// from there.
 
 const (
-	flushPause = 50 * time.Millisecond // from a change to its way into the file
+	flushPause = 50 * time.Millisecond // delay between a change and its flush
 	maxEntries = 16 << 10              // of a layer, before Update waits for the disk
 	maxBytes   = 32 << 20
 
@@ -22,15 +22,15 @@ const (
 	busyPause = 400 * time.Millisecond
 
 	bulkPause  = time.Second // in place of flushPause, while rows come in bulk
-	calmRounds = 2           // of the flusher without bulk, before it empties the backlog
+	calmRounds = 2           // flusher rounds without bulk writes before the backlog is drained
 )
 
 // state is what was applied and is not in the file yet. It is published as a whole and never changed.
 type state struct {
 	active  *layer // what Update adds to
-	frozen  *layer // what is on its way into the file; nil: nothing
+	frozen  *layer // the layer being flushed, or nil
 	backlog *backlog
-	// flushes is how many ways into the file were begun. It is counted up before the file changes.
+	// flushes counts the flushes that have started. It is incremented before the file changes.
 	flushes uint64
 	trouble error // why frozen did not get into the file
 	// forked is the file as a fork sees it, whose changes never leave memory; nil in a real store.
@@ -49,10 +49,10 @@ func (s *state) over(file *boltfile.Tx) stack {
 // crowded tells whether the disk is far behind.
 func (s *state) crowded() bool { return s.forked == nil && s.active.holds(maxEntries, maxBytes) }
 
-// filling tells whether it would be, were nothing written for another while.
+// filling reports whether the active layer is halfway to being crowded.
 func (s *state) filling() bool { return s.active.holds(maxEntries/2, maxBytes/2) }
 
-// broken is the trouble that does not pass.
+// broken returns the flush error if it is permanent. A full disk is temporary.
 func (s *state) broken() error {
 	if IsFull(s.trouble) {
 		return nil
@@ -60,8 +60,8 @@ func (s *state) broken() error {
 	return s.trouble
 }
 
-// read calls fn with the file and what lies over it. Where no way into the file was begun meanwhile, it holds
-// nothing that is newer than the frozen layer; that it may hold that one already is no harm.
+// read calls fn with a matching in-memory state and file transaction. It retries if a flush started in between, so the file has
+// nothing newer than the frozen layer. It is harmless if the file already contains that layer.
 func (s *Store) read(fn func(*state, *boltfile.Tx) error) error {
 	if now := s.state.Load(); now.forked != nil {
 		return now.forked.View(func(file *boltfile.Tx) error { return fn(now, file) })
@@ -88,8 +88,8 @@ func (s *Store) publish(change func(*state)) {
 	s.state.Store(&next)
 }
 
-// awaitRoom waits for the disk when it is far behind. While that is full, what the log holds already is applied in
-// memory as long as there is room for it there: all nodes come to the same state, and can answer by it.
+// awaitRoom blocks while flushing is far behind. If the disk is full, entries already in the log are still applied in memory up to the
+// limit, so that all nodes reach the same state and can answer from it.
 func (s *Store) awaitRoom() error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -150,7 +150,7 @@ func (s *Store) drainStep() error {
 	return s.write(newLayer(), true)
 }
 
-// rest lets changes come together, and returns false when the store is closed.
+// rest waits for changes to accumulate. It returns false when the store is closed.
 func (s *Store) rest(pause time.Duration) bool {
 	if s.Full() {
 		return wait(roomPause, nil, s.closing)
@@ -161,7 +161,7 @@ func (s *Store) rest(pause time.Duration) bool {
 	return wait(pause, s.filled, s.closing)
 }
 
-// wake tells the flusher that there is something to do, and whether it presses.
+// wake tells the flusher that there is work, and whether it is urgent.
 func (s *Store) wake() {
 	signal(s.dirty)
 	if s.state.Load().filling() {
@@ -169,7 +169,7 @@ func (s *Store) wake() {
 	}
 }
 
-// signal leaves word for whoever looks next; once is enough.
+// signal sends on c without blocking. One pending signal is enough.
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -177,7 +177,7 @@ func signal(c chan<- struct{}) {
 	}
 }
 
-// Flush returns when everything that was applied before is in the file for good.
+// Flush returns once all previously applied changes are durable in the file.
 func (s *Store) Flush() error {
 	s.flushing.Lock()
 	defer s.flushing.Unlock()
@@ -251,8 +251,8 @@ func (s *Store) write(frozen *layer, drain bool) error {
 	return err
 }
 
-// OnBroken has fn told when the file is damaged, or can no longer follow what is applied for another reason than that
-// the disk is full. It is told once, and must not use the store.
+// OnBroken registers fn to be called when the file is damaged, or a write fails for any reason but a full disk. fn is called once, and
+// must not use the store.
 func (s *Store) OnBroken(fn func(error)) { s.onBroken.Store(&fn) }
 
 func (s *Store) reportBroken(err error) {

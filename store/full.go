@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// IsFull tells whether err says that the disk had no room for what was written. Nothing was changed then,
-// and once there is room the same may be tried again. An error of a sync is never that, whatever its
-// number: what a disk keeps of pages that it could not write nobody knows.
+// IsFull reports whether a write failed because the disk was full. Nothing was changed, so the write can be retried. A failed sync
+// never counts, whatever its errno, because the state of the unwritten pages is unknown.
 func IsFull(err error) bool {
 	var at *fs.PathError
 	if !errors.As(err, &at) || at.Op != "write" {
@@ -19,10 +18,9 @@ func IsFull(err error) bool {
 }
 
 const (
-	// roomPause is between two tries to write to a disk that is full. Each one that fails costs a walk over the
-	// whole file.
+	// roomPause is the delay between attempts to write to a full disk. Each failure costs a scan of the whole file.
 	roomPause = 500 * time.Millisecond
-	// askPause is between two looks at whether such a try has found room, which cost nothing.
+	// askPause is the delay between checks of whether an attempt has succeeded. These checks are cheap.
 	askPause = 20 * time.Millisecond
 )
 
@@ -30,7 +28,7 @@ const (
 // closed.
 func WaitForRoom(stop <-chan struct{}) bool { return wait(askPause, nil, stop) }
 
-// wait waits so long, or until there is word in enough, and returns false when stop was closed.
+// wait sleeps for pause, or until enough is signaled. It returns false if stop is closed.
 func wait(pause time.Duration, enough, stop <-chan struct{}) bool {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()

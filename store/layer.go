@@ -10,8 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
 )
 
-// entry is one key of a bucket with what was put there. Without a value it says that the key was deleted: no row and no
-// entry of an index is empty.
+// entry is a key and its value. An empty value marks a deletion, since rows and index entries are never empty.
 type entry struct {
 	prefix uint64 // of the key; most comparisons end here, without following a pointer
 	data   []byte // the key, then the value
@@ -41,8 +40,8 @@ func before(a, b entry) bool {
 	return bytes.Compare(a.key(), b.key()) < 0
 }
 
-// layer is changes that lie over something older. One that was published does not change any more: who goes on
-// from it makes a copy, which costs what is changed in it and not what it holds.
+// layer holds changes on top of an older state. A published layer is immutable. Writers use a copy-on-write clone, whose cost depends
+// on how much they change and not on the layer's size.
 type layer struct {
 	parts          []layerPart
 	entries, bytes int
@@ -63,7 +62,7 @@ func newTree() tree[entry] {
 
 func newLayer() *layer { return new(layer) }
 
-// holds tells whether it has so many entries or bytes. Of bulk it takes twice the entries, since most go into the backlog.
+// holds reports whether the layer has reached either limit. A bulk layer may have twice the entries, since most go into the backlog.
 func (l *layer) holds(entries, bytes int) bool {
 	if l.bulk {
 		entries *= 2
@@ -107,7 +106,7 @@ func (l *layer) get(bucket string, key []byte) (value []byte, found bool) {
 	return nil, false
 }
 
-// set keeps copies of both: what comes out of the file dies with its transaction.
+// set copies key and value, because bytes from the file are valid only during their transaction.
 func (l *layer) set(bucket string, key, value []byte) {
 	part := l.part(bucket)
 	if part == nil {
@@ -122,8 +121,8 @@ func (l *layer) set(bucket string, key, value []byte) {
 	}
 }
 
-// pack turns the trees of indexes that have so many entries into runs. It is for bulk, of which each transaction would copy nearly the
-// whole tree. Runs of about one size are merged, so there are few.
+// pack converts index trees with at least the given number of entries into runs. Otherwise each bulk transaction would copy nearly the
+// whole tree. Runs of similar size are merged, to keep their number low.
 func (l *layer) pack(entries int) {
 	for i, p := range l.parts {
 		if p.Len() < entries || !isIndex(p.bucket) {

@@ -9,9 +9,8 @@ import (
 // leastMapping is the address space that a file is given at least. It costs no memory.
 const leastMapping = 4 << 30
 
-// Mapping is how much address space to set aside for a bbolt file. One that outgrows it is mapped anew, for which bbolt
-// waits until nobody reads, and lets nobody begin to: one long read, such as the copy for a backup, would hold up everything
-// on the node. So there is room for a file four times as large.
+// Mapping returns how much address space to reserve for a bbolt file. To remap a file that outgrows it, bbolt waits for all readers
+// and blocks new ones, so one long read, such as a backup, would stall the node. So it leaves room for four times the file's size.
 func Mapping(path string) int {
 	if runtime.GOOS == "windows" || math.MaxInt == math.MaxInt32 { // there the file would grow at once, or the space is short
 		return 0

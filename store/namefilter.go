@@ -9,16 +9,16 @@ import (
 // in the layers, one in the backlog, and a page from the file. A Bloom filter answers with one word of memory.
 
 const (
-	filterWords = 1 << 19 // 4 MiB. Of the free names 0.5 % are looked up all the same with a million users, and 15 % with four million
-	// filterUsers is how many users there may be when a filter is begun. Their names are read while no command is applied.
+	filterWords = 1 << 19 // 4 MiB. False positives: 0.5% with a million users, 15% with four million
+	// filterUsers is the most users for which a filter is built, because reading their names blocks commands.
 	filterUsers = 100_000
 )
 
 // filteredIndexes are those whose keys a nameFilter holds.
 var filteredIndexes = []string{"users_by_username", "users_by_email"}
 
-// nameFilter holds all keys that filteredIndexes have, and those that they had or nearly got since it was made. Only Update uses it.
-// A nil one knows nothing.
+// nameFilter holds all keys of filteredIndexes, including those deleted or rolled back since it was built. Only Update uses it. A nil
+// filter rules nothing out.
 type nameFilter [filterWords]uint64
 
 // newNameFilter reads the keys of a state that no Attempt can take back.

@@ -2,8 +2,7 @@ package store
 
 import "github.com/keystone-auth/keystone/internal/iam"
 
-// Outcome is what a command came to, kept for a while under its request id so that a retry is
-// answered and not applied a second time.
+// Outcome is the result of a command. It is kept for a while under its request id, so that a retry is answered without being applied again.
 type Outcome struct {
 	RequestID iam.ID     `cbor:"1,keyasint"`
 	Index     uint64     `cbor:"2,keyasint"`
@@ -11,14 +10,14 @@ type Outcome struct {
 	Value     []byte     `cbor:"4,keyasint,omitempty"`
 	Refusal   *iam.Error `cbor:"5,keyasint,omitempty"`
 	ExpiresAt iam.Time   `cbor:"6,keyasint"`
-	Actor     string     `cbor:"7,keyasint,omitempty"` // who asked: nobody else is told
+	Actor     string     `cbor:"7,keyasint,omitempty"` // the requester; nobody else may see the outcome
 	// Worded says that the row holds sentences for people. They do not count for the state hash, so that a later version may
 	// word them in another way while both versions run.
 	Worded bool `cbor:"8,keyasint,omitempty"`
 }
 
-// withoutText is what counts of a row with sentences: who asked for what, and the codes and fields of a refusal.
-// Rules do not count either, because older nodes store none.
+// withoutText returns the hashed part of a Worded row: who asked for what, and the codes and fields of a refusal. Rules are left out
+// too, because older nodes store none.
 func (o *Outcome) withoutText() []byte {
 	if !o.Worded {
 		return nil

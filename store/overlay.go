@@ -19,8 +19,7 @@ type stack struct {
 	opened []opened
 }
 
-// opened is a bucket of the file. A transaction that only reads remembers none itself: each look-up of a bucket would cost
-// as much as that of the key in it.
+// opened caches a bucket of the file. Read-only transactions don't cache buckets, and finding one costs as much as finding a key in it.
 type opened struct {
 	name string
 	boltfile.Bucket
@@ -43,8 +42,7 @@ func (o *opened) get(key []byte) []byte {
 
 func (s *stack) bucket(name string) bucket { return bucket{s, name} }
 
-// inFile is the part of a bucket that lies in the file; empty where the file is older than the bucket and was opened only to be
-// read.
+// inFile returns the on-disk part of a bucket. It is empty if the file predates the bucket and was opened read-only.
 func (s *stack) inFile(name string) *opened {
 	for i := range s.opened { // a dozen mostly, and a list is the fastest there
 		if s.opened[i].name == name {
@@ -58,7 +56,7 @@ func (s *stack) inFile(name string) *opened {
 	return &s.opened[len(s.opened)-1]
 }
 
-// bucket is a bucket of a stack. What it gives out is to be read only, and dies with the stack.
+// bucket is a bucket of a stack. The slices that it returns are read-only, and valid only as long as the stack.
 type bucket struct {
 	*stack
 	name string
@@ -80,7 +78,7 @@ func (b bucket) get(key []byte) []byte {
 	return b.inFile(b.name).get(key)
 }
 
-// put refuses what the file would refuse later, when nobody could be told any more.
+// put rejects invalid keys now, because during the flush the error could no longer reach the caller.
 func (b bucket) put(key, value []byte) error {
 	switch {
 	case len(key) == 0:
@@ -132,26 +130,26 @@ type source interface {
 	Prev() (key, value []byte)
 }
 
-// cursor merges the layers of a bucket with the file: of equal keys the newest counts, and what was deleted is
-// passed over. It does not bear a change of its bucket. After an end it has to be placed anew.
+// cursor merges a bucket's layers with the file. The newest value of a key wins, and deleted keys are skipped. Changing the bucket
+// invalidates the cursor. After reaching either end, it must be repositioned.
 type cursor struct {
 	heads []head // the newest first
 	at    []byte // the key that was given out last; nil: none
-	back  bool   // the heads stand at the key or before it, else at it or behind
+	back  bool   // true: the heads are at or before the key; false: at or after it
 
-	// lead is the head that gave out the key, and goes on alone until it reaches rival, where the nearest of the others
-	// stands: most rows lie in the file, in long runs. nil: several heads stand at the key.
+	// lead is the head that supplied the current key, or nil if several heads are at that key. It advances alone until it reaches rival,
+	// the nearest key of the other heads. This pays off because most rows come from the file in long stretches.
 	lead  *head
 	rival []byte
 }
 
-// head is where one of the sources stands; a nil key is an end.
+// head is the position of one source. A nil key means that the source is exhausted.
 type head struct {
 	source
 	key, value []byte
 }
 
-// First goes to the first key. The key is nil where there is none, here and below.
+// First goes to the first key. Like the methods below, it returns a nil key if there is none.
 func (c *cursor) First() (key, value []byte) { return c.place(false, source.First) }
 
 // Last goes to the last key.
@@ -162,7 +160,7 @@ func (c *cursor) Seek(key []byte) (k, value []byte) {
 	return c.place(false, func(s source) ([]byte, []byte) { return s.Seek(key) })
 }
 
-// Next goes to the key behind.
+// Next goes to the next key.
 func (c *cursor) Next() (key, value []byte) { return c.step(false) }
 
 // Prev goes to the key before.
@@ -209,7 +207,7 @@ func (c *cursor) step(back bool) (key, value []byte) {
 	})
 }
 
-// settle stands at the nearest key of all heads that was not deleted.
+// settle moves to the nearest key among all heads, skipping deleted keys.
 func (c *cursor) settle() (key, value []byte) {
 	for {
 		var nearest *head

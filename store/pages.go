@@ -6,9 +6,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
 )
 
-// packedBucket has the pages of a table filled nearly up when they are split. New rows come last, since ids begin
-// with the time and audit entries are counted; the half of a page that bbolt leaves free for rows in between
-// would stay empty. Indexes are in no such order.
+// packedBucket opens a bucket for writing, with a high fill percentage for tables. New rows sort last, since ids begin with the time
+// and audit entries are numbered, so the half page that bbolt leaves free at a split would stay empty. Indexes don't grow in order.
 func packedBucket(file *boltfile.Writer, bucket string) boltfile.BucketWriter {
 	for _, t := range tables {
 		if t.name() == bucket || bucket == backlogBucket {
@@ -18,7 +17,7 @@ func packedBucket(file *boltfile.Writer, bucket string) boltfile.BucketWriter {
 	return file.Bucket(bucket, bolt.DefaultFillPercent)
 }
 
-// Mapped calls fn with where in memory the file lies. It lies there for as long as fn runs.
+// Mapped calls fn with the address and size of the memory-mapped file. They are valid until fn returns.
 func (s *Store) Mapped(fn func(address, size uintptr) error) error {
 	return s.View(func(r *Reader) error {
 		return fn(r.file.Address(), uintptr(r.file.Size()))

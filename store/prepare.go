@@ -11,9 +11,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
 )
 
-// layout is the version of the bucket tree within a Format. New tables need no new one: their buckets are made when a file
-// that has none is opened. An index that is added to an existing table raises it, and carries the new number in its
-// since: its entries are made from the rows. Unlike a new Format this leaves the way back to the program before open.
+// layout is the version of the bucket tree within a Format. New tables don't raise it, because Open creates missing buckets. A new
+// index on an existing table raises it and sets its since field to the new number, so that it is built from the rows. Unlike a new
+// Format, a new layout still allows a downgrade.
 const layout = 3
 
 // prepare makes the buckets that the file does not have yet.

@@ -19,7 +19,7 @@ func (r *Reader) Providers() []iam.Provider {
 	return providers.under(r, "providers_by_name", nil, iam.MaxProviders)
 }
 
-// Link returns who a user is at a provider.
+// Link returns a user's link to an identity provider.
 func (r *Reader) Link(user, provider iam.ID) (iam.Link, bool) {
 	return links.get(r, pair(user, provider))
 }

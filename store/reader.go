@@ -20,7 +20,7 @@ type Reader struct {
 	sharing bool
 }
 
-// meta is how far the state has come that this Reader sees.
+// meta returns the Meta of the state that this Reader sees.
 func (r *Reader) meta() (Meta, error) { return decodeMeta(r.bucket(metaBucket).get(metaKey)) }
 
 // Time is the state's own clock, by which its rows are dated. It never runs backwards.
@@ -189,7 +189,7 @@ func (r *Reader) SessionsOf(user iam.ID, most int) []iam.Session {
 	return open[:min(len(open), most)]
 }
 
-// HasSessions tells whether the user has at least so many sessions, of which some may have ended and are not removed yet.
+// HasSessions reports whether the user has least or more sessions, counting ended ones that are not removed yet.
 func (r *Reader) HasSessions(user iam.ID, least int) bool {
 	return r.leads("sessions_by_user", user[:], least)
 }
@@ -218,7 +218,7 @@ func (r *Reader) LegacySessions(after iam.ID, most int) []iam.LegacySession {
 	return only(legacy.page(r, start(after), most), r.sieve().legacy)
 }
 
-// LegacySessionsOf returns the user's refresh tokens of another system, of the first most that there are.
+// LegacySessionsOf reads up to most of the user's refresh tokens from another system, and returns those that are not revoked.
 func (r *Reader) LegacySessionsOf(user iam.ID, most int) []iam.LegacySession {
 	return only(legacy.under(r, "legacy_by_user", user[:], most), r.sieve().legacy)
 }
@@ -248,7 +248,7 @@ func (r *Reader) ImportedRows(kind iam.ImportKind, after iam.ID, most int) []iam
 // ACMEItem returns what is kept for certificates under the key.
 func (r *Reader) ACMEItem(key string) (iam.ACMEItem, bool) { return acme.get(r, []byte(key)) }
 
-// ACMEItems returns up to most of what is kept for certificates under keys that begin so, in the order of keys.
+// ACMEItems returns up to most ACME items whose keys have the prefix, in key order.
 func (r *Reader) ACMEItems(prefix string, most int) (items []iam.ACMEItem) {
 	c := r.bucket(acme.bucket).cursor()
 	for k, _ := c.Seek([]byte(prefix)); k != nil && bytes.HasPrefix(k, []byte(prefix)) && len(items) < most; k, _ = c.Next() {
@@ -270,7 +270,7 @@ func (r *Reader) Revocation(kind iam.RevocationKind, subject string) (iam.Revoca
 	return revocations.get(r, revocationKey(kind, subject))
 }
 
-// EachRevocation calls fn with every revocation that is kept until that time or longer, those that end first before others.
+// EachRevocation calls fn with every revocation that expires at or after from, in order of expiry.
 func (r *Reader) EachRevocation(from iam.Time, fn func(iam.Revocation)) {
 	c := r.bucket(expiry(&revocations)).cursor()
 	for k, key := c.Seek(timeKey(from)); k != nil; k, key = c.Next() {
@@ -291,14 +291,13 @@ func (r *Reader) Audit(after uint64, most int) []iam.AuditEntry {
 	return audit.page(r, sequenceKey(after), most)
 }
 
-// Outcome returns what the command with that request id came to, if it is still remembered.
+// Outcome returns the result of the command with that request id, if it is still stored.
 func (r *Reader) Outcome(request iam.ID) (Outcome, bool) { return outcomes.get(r, request[:]) }
 
 // Epoch returns the present epoch, and false in the first one.
 func (r *Reader) Epoch() (iam.Epoch, bool) { return epoch.get(r, []byte("epoch")) }
 
-// EachHot calls fn with every row that the memory of a node is made of: revocations, keys, clients
-// and settings, in this order.
+// EachHot calls fn with every row that a node keeps in memory: revocations, keys, clients, settings, epoch and feed term, in this order.
 func (r *Reader) EachHot(fn func(row any)) {
 	for _, t := range []anyTable{&revocations, &keys, &clients, &settings, &epoch, &feedTerm} {
 		if err := r.each(t, fn); err != nil {

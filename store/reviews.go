@@ -19,7 +19,7 @@ var (
 
 func pastPrefix(kind iam.PastKind, id iam.ID) []byte { return append([]byte{byte(kind)}, id[:]...) }
 
-// Review returns what is left to look at of the sessions of a client, which is named by the id of its row.
+// Review returns the pending review of a client's sessions, by the client's row id.
 func (r *Reader) Review(client iam.ID) (iam.Review, bool) { return reviews.get(r, client[:]) }
 
 // Reviews returns up to most reviews.
@@ -30,7 +30,7 @@ func (r *Reader) HasReviewWork() bool {
 	return len(r.Reviews(1)) > 0 || len(pastAccess.page(r, nil, 1)) > 0
 }
 
-// AccessAt returns what a row said after the log entry at index, if it has changed since. That is known only for the time of a review.
+// AccessAt returns a row's access data as of a log index, if it has changed since. This history is kept only during a review.
 func (r *Reader) AccessAt(kind iam.PastKind, id iam.ID, index uint64) (iam.PastAccess, bool) {
 	prefix := pastPrefix(kind, id)
 	k, data := r.bucket(pastAccess.bucket).cursor().Seek(append(bytes.Clone(prefix), sequenceKey(index+1)...))

@@ -151,10 +151,10 @@ func (w *rewind) staying(row any) *iam.Time {
 	return at
 }
 
-// justPast is in an earlier second than any new token, which a revocation of this time therefore spares.
+// justPast is one second before the corrected time, so that a revocation dated then does not affect new tokens.
 func (w *rewind) justPast() iam.Time { return w.to.Add(-time.Second) }
 
-// corrected puts a time that has passed by the wrong clock into the past, and leaves any other the time that it had left.
+// corrected converts a time from the wrong clock. A past time stays in the past, and a future time keeps its remaining duration.
 func (w *rewind) corrected(at iam.Time) iam.Time { return w.justPast() + max(0, at-w.from) }
 
 // moveTimes sets back the times in a value, except for those that timeFields says to leave.

@@ -32,9 +32,8 @@ func (r *Reader) EveryScope() []string {
 	return names
 }
 
-// IsIdentity tells whether a scope is one of iam.IdentityScopes, which people may let an application have without holding
-// them. One that was made as an ordinary scope earlier is still a right that must be held, except for openid, which can mean
-// nothing else.
+// IsIdentity reports whether a scope is one of iam.IdentityScopes, which users may grant to an application without holding them. If an
+// ordinary scope of that name was created earlier, users must still hold it. The exception is openid, which can mean nothing else.
 func (r *Reader) IsIdentity(scope string) bool {
 	if !iam.IsIdentity(scope) || scope == iam.ScopeOpenID {
 		return scope == iam.ScopeOpenID

@@ -49,7 +49,7 @@ func buckets(t anyTable) []string {
 	return names
 }
 
-// leads tells whether a non-unique index leads from value to at least so many rows. It reads none of them.
+// leads reports whether a non-unique index has least or more entries for value. It reads no rows.
 func (r *Reader) leads(bucket string, value []byte, least int) bool {
 	c := r.bucket(bucket).cursor()
 	for k, _ := c.Seek(value); k != nil && bytes.HasPrefix(k, value) && least > 0; k, _ = c.Next() {
@@ -109,8 +109,8 @@ func (r *Reader) decode(t anyTable, data []byte) any {
 	return row
 }
 
-// moveIndexes brings the indexes from a row, nil for none, to another one under the same primary key. Most changes of a row
-// leave most of its values as they are, and what is not written is not copied, ordered and synced either.
+// moveIndexes updates the indexes when a row changes from was to now; either may be nil. Most indexed values stay the same, and
+// skipping them saves copying, sorting and syncing.
 func (tx *Tx) moveIndexes(t anyTable, key []byte, was, now any) error {
 	for i := range t.indexCount() {
 		var before, after [][]byte
@@ -157,9 +157,9 @@ func holds(values [][]byte, value []byte) bool {
 
 // clear deletes every row.
 func (tx *Tx) clear(t anyTable) {
-	var last []byte // from there on, for what is deleted lies in the way of a cursor until it is in the file
+	var last []byte // resume here, because a cursor must step over deletions until they are flushed
 	for {
-		var some [][]byte // not while the cursor stands in them, which would make it skip
+		var some [][]byte // collected first, because deleting under a cursor would make it skip keys
 		c := tx.bucket(t.name()).cursor()
 		for k, _ := c.Seek(last); k != nil && len(some) < 1000; k, _ = c.Next() {
 			some = append(some, bytes.Clone(k))
@@ -278,10 +278,9 @@ func fillIndex(t anyTable, i int, entries, rows *bolt.Bucket) error {
 	return nil
 }
 
-// stateHash is the exclusive or of the SHA-256 of every row. It depends on the state alone, not on
-// the way that led there, so that two nodes, or a row-by-row walk and the running value, can be
-// compared; and a change costs as much as the rows it touches. It finds divergence; it is no
-// defence against somebody who may write the file.
+// stateHash is the XOR of the SHA-256 of every row. It depends only on the state and not on its history, so it can be compared between
+// nodes, or with a full recomputation. An update hashes only the changed rows. It detects divergence, but is no defense against
+// somebody who can write to the file.
 type stateHash [sha256.Size]byte
 
 // toggleRow puts a row into the hash, or takes it out again.

@@ -9,7 +9,7 @@ import (
 	"sort"
 )
 
-// run is changes of one index, sorted by key and packed into records. It never changes, and the garbage collector need not look into it.
+// run holds changes to one index, sorted by key and packed into records. It is immutable, and the garbage collector need not scan it.
 //
 // A record is the lengths of key and value, two big-endian bytes each, then both. One without a value is a deletion.
 type run struct {
@@ -46,7 +46,7 @@ func (r *run) entry(i int) (key, value []byte) {
 	return recordAt(r.data[r.starts[i]:])
 }
 
-// get is as of a layer.
+// get works like layer.get.
 func (r *run) get(key []byte) (value []byte, found bool) {
 	i, found := r.find(key)
 	if found {
@@ -63,7 +63,7 @@ func (r *run) findIn(key []byte, from, to int) (i int, exact bool) {
 	return from + i, exact
 }
 
-// findAfter is find for a key that comes soon after a record. It stays in memory that the processor has at hand.
+// findAfter is find for a key expected shortly after record from. Searching nearby first makes good use of the CPU cache.
 func (r *run) findAfter(key []byte, from int) (i int, exact bool) {
 	step := 16
 	for ; from+step < len(r.starts) && r.compare(key, from+step) >= 0; step *= 2 {

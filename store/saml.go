@@ -7,7 +7,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// SAMLKeys returns every key that signs SAML messages, in the order in which they do.
+// SAMLKeys returns all SAML signing keys, ordered by the time they start signing.
 func (r *Reader) SAMLKeys() []iam.SAMLKey {
 	keys := samlKeys.page(r, nil, iam.MaxSAMLKeys)
 	slices.SortFunc(keys, func(a, b iam.SAMLKey) int { return cmp.Compare(a.SignFrom, b.SignFrom) })

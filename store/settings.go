@@ -13,8 +13,8 @@ type decodedSettings struct {
 	row  iam.Settings
 }
 
-// lastSettings saves decoding the largest row for each sign-in, refresh and imported user. It goes by the bytes, so it is right for any
-// state. A copy of the row shares nothing that can be changed; see TestSettingsHoldNoReferences.
+// lastSettings avoids decoding the largest row for each sign-in, refresh and imported user. It is keyed by the encoded bytes, so it is
+// correct for any state. Copies of the row share nothing mutable; see TestSettingsHoldNoReferences.
 var lastSettings atomic.Pointer[decodedSettings]
 
 // Settings returns the replicated settings, and false before a cluster was initialized.

@@ -51,7 +51,7 @@ func (r *Reader) FedRow(kind iam.FedKind, id iam.ID) (iam.FedRow, bool) {
 	return fedRows.get(r, fedKey(kind, id))
 }
 
-// FirstFedRow returns the first of them, by kind and id.
+// FirstFedRow returns the first fed row, ordered by kind and id.
 func (r *Reader) FirstFedRow() (iam.FedRow, bool) {
 	if rows := fedRows.page(r, nil, 1); len(rows) > 0 {
 		return rows[0], true
@@ -66,7 +66,7 @@ func (r *Reader) ActiveCommands() uint64 {
 	return max(1, meta.Needs)
 }
 
-// EachFedRow calls fn with all of them, by kind and id.
+// EachFedRow calls fn with every fed row, ordered by kind and id.
 func (r *Reader) EachFedRow(fn func(iam.FedRow)) {
 	r.fail(r.each(&fedRows, func(row any) { fn(row.(iam.FedRow)) }))
 }
@@ -113,7 +113,7 @@ func (tx *Tx) PutBlock(b iam.Block) { blocks.put(tx, b) }
 // DeleteBlock removes a block.
 func (tx *Tx) DeleteBlock(user iam.ID) { blocks.remove(tx, user[:]) }
 
-// Inspect calls change, and then shows inspect what that has written, beside the state before it. An error of inspect takes all of it back.
+// Inspect calls change, then passes the previous state and the changed rows to inspect. If inspect fails, the changes are rolled back.
 func (tx *Tx) Inspect(change func(), inspect func(before *Reader, changes []Change) error) error {
 	layers := slices.Clone(tx.layers)
 	layers[0] = layers[0].copy()

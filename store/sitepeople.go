@@ -52,7 +52,7 @@ func (r *Reader) DormantAccount(user iam.ID) (iam.DormantAccount, bool) {
 	return dormantAccounts.get(r, user[:])
 }
 
-// FirstDormantAccounts returns up to most of them, in the order of ids.
+// FirstDormantAccounts returns up to most dormant accounts, in id order.
 func (r *Reader) FirstDormantAccounts(most int) []iam.DormantAccount {
 	return dormantAccounts.page(r, nil, most)
 }
@@ -60,7 +60,7 @@ func (r *Reader) FirstDormantAccounts(most int) []iam.DormantAccount {
 // PutDormantAccount writes the credentials of a person whom a feed removes.
 func (tx *Tx) PutDormantAccount(d iam.DormantAccount) { dormantAccounts.put(tx, d) }
 
-// DeleteDormantAccount removes them.
+// DeleteDormantAccount removes a user's dormant account.
 func (tx *Tx) DeleteDormantAccount(user iam.ID) { dormantAccounts.remove(tx, user[:]) }
 
 // BlockedNames returns the names of a blocked account that was deleted.
@@ -78,7 +78,7 @@ func (r *Reader) BlockedNamesWith(name string) (iam.BlockedNames, bool) {
 	return iam.BlockedNames{}, false
 }
 
-// FirstBlockedNames returns up to most of them, in the order of ids.
+// FirstBlockedNames returns the names of up to most deleted, blocked accounts, in id order.
 func (r *Reader) FirstBlockedNames(most int) []iam.BlockedNames {
 	return blockedNames.page(r, nil, most)
 }
@@ -86,7 +86,7 @@ func (r *Reader) FirstBlockedNames(most int) []iam.BlockedNames {
 // PutBlockedNames writes the names of a blocked account that is deleted.
 func (tx *Tx) PutBlockedNames(n iam.BlockedNames) { blockedNames.put(tx, n) }
 
-// DeleteBlockedNames removes them.
+// DeleteBlockedNames removes the names of a deleted, blocked account.
 func (tx *Tx) DeleteBlockedNames(user iam.ID) { blockedNames.remove(tx, user[:]) }
 
 // ReportedBlocks returns the blocks that a restored site has yet to get back; see iam.ReportedBlocks.
@@ -94,8 +94,8 @@ func (r *Reader) ReportedBlocks(site iam.ID) (iam.ReportedBlocks, bool) {
 	return reportedBlocks.get(r, site[:])
 }
 
-// PutReportedBlocks writes them.
+// PutReportedBlocks writes a site's reported blocks.
 func (tx *Tx) PutReportedBlocks(b iam.ReportedBlocks) { reportedBlocks.put(tx, b) }
 
-// DeleteReportedBlocks removes them.
+// DeleteReportedBlocks removes a site's reported blocks.
 func (tx *Tx) DeleteReportedBlocks(site iam.ID) { reportedBlocks.remove(tx, site[:]) }

@@ -31,8 +31,8 @@ var (
 	ErrDamaged = boltfile.ErrDamaged
 )
 
-// Meta says how far the state has come. It is written in the same transaction as the rows, which is
-// what makes a second delivery of a log entry recognisable.
+// Meta records the state's position in the log. It is written in the same transaction as the rows, so a log entry that is delivered
+// twice can be recognized.
 type Meta struct {
 	Format             uint64    `cbor:"1,keyasint"`
 	Index              uint64    `cbor:"2,keyasint"` // of the last log entry that was applied
@@ -44,12 +44,12 @@ type Meta struct {
 	Hash               stateHash `cbor:"8,keyasint"`
 
 	AuditHash iam.AuditHash `cbor:"9,keyasint,omitzero"` // of the last audit entry, which the next one carries
-	// Rows is how many rows each table has, for lists of a million rows that tell their length.
+	// Rows is the row count of each table, so that long lists can report their total without a scan.
 	Rows map[string]uint64 `cbor:"10,keyasint,omitempty"`
 	// Needs is the highest command version that an applied entry asked for; 0: the first.
 	Needs uint64 `cbor:"11,keyasint,omitempty"`
-	// Layout says which indexes are complete, see the constant. A program that does not know the member drops it with its
-	// first write, and with it the claim about indexes that it does not keep.
+	// Layout says which indexes are complete; see the layout constant. A release that does not know this field drops it on its first
+	// write, so the indexes that it does not maintain no longer count as complete.
 	Layout uint64 `cbor:"12,keyasint,omitempty"`
 	// Rewound is the last audit entry before the latest RewindClock; 0: there was none.
 	Rewound uint64 `cbor:"20,keyasint,omitempty"`
@@ -65,8 +65,7 @@ type Change struct {
 	Deleted bool
 }
 
-// Store is the state on disk, with what is on its way there. It is safe for concurrent use. Of its locks flushing
-// is taken first, then mu, then writing.
+// Store is the state on disk plus the unflushed changes. It is safe for concurrent use. The lock order is flushing, mu, writing.
 type Store struct {
 	// SearchMemory bounds what FindUsers keeps in memory, in bytes; 0: 128 MiB. It is set before the first call.
 	SearchMemory int
@@ -81,7 +80,7 @@ type Store struct {
 
 	state         atomic.Pointer[state]
 	writing       sync.Mutex   // held by who publishes a state
-	room          *sync.Cond   // of writing: what was frozen is in the file, or is not getting there
+	room          *sync.Cond   // uses writing; signaled when a flush succeeds or fails
 	flushing      sync.Mutex   // held while the file changes
 	calm          atomic.Int64 // rounds of the flusher since the last bulk
 	backlogLimits backlogLimits
@@ -90,8 +89,8 @@ type Store struct {
 	onBroken      atomic.Pointer[func(error)]
 	clock         atomic.Pointer[func() iam.Time]
 
-	dirty   chan struct{} // something waits for the flusher
-	filled  chan struct{} // and it should not wait for more
+	dirty   chan struct{} // tells the flusher that there is work
+	filled  chan struct{} // tells the flusher to cut its pause short
 	closing chan struct{}
 	ended   sync.WaitGroup // of the flusher
 	once    sync.Once      // of Close
@@ -210,8 +209,8 @@ func openFile(path string) (*boltfile.File, error) {
 const restoreIt = "restore the data folder from an undamaged copy. " +
 	"If other nodes of the cluster are running, you can instead empty the folder and let this node join again"
 
-// Advice says what to do about a file of the data folder that cannot be opened. Nobody may be told to empty the folder
-// because of its rights or its disk: it can hold the only copy.
+// Advice says what to do about a data file that cannot be opened. It must never suggest emptying the folder for a permission or disk
+// error, because the folder may hold the only copy.
 func Advice(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
@@ -257,8 +256,7 @@ func decodeMeta(data []byte) (meta Meta, err error) {
 // Path returns the file's name.
 func (s *Store) Path() string { return s.path }
 
-// Close waits for the transactions that are open, brings the file up to date and closes it. A disk that is full
-// is no error: the log leads on from where the file stands.
+// Close waits for open transactions, flushes, and closes the file. A full disk is not an error: the missing changes are replayed from the log.
 func (s *Store) Close() (err error) {
 	s.once.Do(func() {
 		close(s.closing)
@@ -276,8 +274,7 @@ func (s *Store) Close() (err error) {
 	return err
 }
 
-// View calls fn with a consistent view of the state. The Reader dies when fn returns; the rows that
-// it gave out are copies and stay.
+// View calls fn with a consistent view of the state. The Reader is valid until fn returns. Its rows are copies, and may be kept.
 func (s *Store) View(fn func(*Reader) error) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -290,9 +287,8 @@ func (s *Store) View(fn func(*Reader) error) error {
 	})
 }
 
-// Update calls fn with a writer and makes what it did, together with its Meta, the state that everybody sees; it
-// is in the file a moment later. An error of fn or of the disk leaves the state as it was. Only the state machine
-// calls it. The changes are in the order in which they were made.
+// Update runs fn in a transaction, publishes its changes and Meta to all readers, and returns the changes in order. They are flushed
+// shortly afterward. An error from fn or the disk leaves the state unchanged. Only the state machine calls Update.
 func (s *Store) Update(fn func(*Tx) error) ([]Change, error) {
 	if err := s.awaitRoom(); err != nil {
 		return nil, err
@@ -338,8 +334,7 @@ func (s *Store) draft(fn func(*Tx) error) (tx *Tx, err error) {
 	return tx, err
 }
 
-// DryRun calls fn with a writer whose work is thrown away, for whoever wants to know what would come of a
-// change. It holds nobody up.
+// DryRun runs fn in a transaction that is discarded, to preview a change. It blocks neither readers nor updates.
 func (s *Store) DryRun(fn func(*Tx) error) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -353,13 +348,13 @@ func (s *Store) DryRun(fn func(*Tx) error) error {
 	return err
 }
 
-// Meta returns how far the state has come.
+// Meta returns the Meta of the current state, including unflushed changes.
 func (s *Store) Meta() (meta Meta, err error) {
 	err = s.View(func(r *Reader) (err error) { meta, err = r.meta(); return err })
 	return meta, err
 }
 
-// Flushed returns how far the file has come, from where the log is applied again after a crash.
+// Flushed returns the Meta in the file. After a crash, the log is replayed from there.
 func (s *Store) Flushed() (meta Meta, err error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -382,7 +377,7 @@ func (s *Store) Copy(w io.Writer) (meta Meta, err error) {
 	return meta, cmp.Or(target.err, err)
 }
 
-// target is a writer whose error is kept: of that which bbolt makes of it nothing but the text is left.
+// target records the writer's error, because bbolt keeps only its text.
 type target struct {
 	w   io.Writer
 	err error
@@ -394,9 +389,8 @@ func (t *target) Write(p []byte) (n int, err error) {
 	return n, t.err
 }
 
-// Stamp opens a file made by Copy, proves that it is whole, and sets where in the log it stands.
-// The log's own idea of that counts, not the copy's: after a restore the two differ, and old entries
-// would be applied again.
+// Stamp verifies a file made by Copy and sets its log position. The log's position overrides the copy's: after a restore the two
+// differ, and old entries would be applied again.
 func Stamp(path string, index, term uint64, configuration []byte, configurationIndex uint64) error {
 	s, err := Open(path)
 	if err != nil {
@@ -416,9 +410,9 @@ func Stamp(path string, index, term uint64, configuration []byte, configurationI
 	return errors.Join(err, s.Close())
 }
 
-// Replace puts the file at path in the place of the state, which nobody reads meanwhile. What was not yet in the
-// old file is gone with it: until the new one has its place the log holds all that the old one lacks. After an
-// error the store is closed: the process must not go on with a state that is neither.
+// Replace makes the file at path the state file, blocking readers meanwhile. Unflushed changes are dropped, which is safe because the
+// log has them until the new file is in place. After an error the store is closed: the process must not continue with an undefined
+// state.
 func (s *Store) Replace(path string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// Rows of what has ended and was not removed yet are passed over by every reader; see iam.Sweep.
+// Readers skip rows that have ended but are not removed yet; see iam.Sweep.
 
 // Sweep returns what is left to be removed, and false when nothing is.
 func (r *Reader) Sweep() (iam.Sweep, bool) { return sweep.get(r, sweepKey) }
@@ -15,13 +15,13 @@ func (r *Reader) Sweep() (iam.Sweep, bool) { return sweep.get(r, sweepKey) }
 type sieve struct {
 	r       *Reader
 	sweep   iam.Sweep
-	clients map[string]uint64 // from which log entry on sessions through a client count
+	clients map[string]uint64 // by client_id: the lowest log index of a valid session
 }
 
-// noClient is for a client that there is not: no session goes on without its client.
+// noClient is the cutoff for a client that does not exist. It ends all of that client's sessions.
 const noClient = ^uint64(0)
 
-// sieve returns nil when every row that there is counts.
+// sieve returns nil if no sweep is in progress, so no rows need filtering.
 func (r *Reader) sieve() *sieve {
 	w, sweeping := r.Sweep()
 	if !sweeping {
@@ -72,7 +72,7 @@ func (s *sieve) userFrom(kind iam.RevocationKind, user iam.ID) uint64 {
 	return revoked.Index
 }
 
-// kept is a row that was looked up, unless it has ended.
+// kept returns row if ok is true, and otherwise the zero value.
 func kept[V any](row V, ok bool) (V, bool) {
 	if !ok {
 		var none V
@@ -92,8 +92,7 @@ func only[V any](rows []V, fits func(*V) bool) []V {
 	return kept
 }
 
-// BeginSweep has removed what has ended: everything of log entries before that one, and whatever the rows of its users
-// and clients say.
+// BeginSweep schedules the removal of ended rows: those from before the given log index, and those ended through their user or client.
 func (tx *Tx) BeginSweep(before uint64) {
 	w, _ := tx.Sweep()
 	w.Before, w.Again = max(w.Before, before), w.Table > 0 || w.After != nil

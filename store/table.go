@@ -5,13 +5,13 @@ import (
 	"fmt"
 )
 
-// table is one entity: its rows by primary key and the indexes that lead to them. Here is only what needs the type of the
-// rows; the compiler makes a copy of it for each table. The rest is in rows.go.
+// table describes one entity: its rows by primary key, and its indexes. The compiler copies generic code for each table, so this file
+// has only the code that needs the row type. The rest is in rows.go.
 type table[V any] struct {
 	bucket  string
 	key     func(*V) []byte
 	indexes []index[V]
-	// counts is what of a row counts for the state hash; nil, or a nil answer: all of it.
+	// counts returns the part of a row that goes into the state hash. If it is nil or returns nil, the whole row is hashed.
 	counts func(*V) []byte
 	// common says that requests about different people read the same rows. See Reader.ShareRows.
 	common bool
@@ -24,7 +24,7 @@ type index[V any] struct {
 	bucket string
 	unique bool
 	keys   func(*V) [][]byte
-	since  uint64 // the layout that brought it, where the table is older
+	since  uint64 // the layout that added this index to an existing table
 }
 
 func (t *table[V]) name() string         { return t.bucket }

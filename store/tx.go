@@ -36,7 +36,7 @@ func (tx *Tx) Attempt(fn func() error) error {
 	return err
 }
 
-// counted keeps the number of a table's rows.
+// counted adjusts a table's row count.
 func (tx *Tx) counted(bucket string, more int) {
 	if tx.Meta.Rows == nil {
 		tx.Meta.Rows = map[string]uint64{}
@@ -126,10 +126,10 @@ func (tx *Tx) DeleteImported(kind iam.ImportKind, id iam.ID) {
 	imported.remove(tx, importedKey(kind, id))
 }
 
-// PutACMEItem writes what belongs to certificates.
+// PutACMEItem writes an item of the ACME certificate storage.
 func (tx *Tx) PutACMEItem(i iam.ACMEItem) { acme.put(tx, i) }
 
-// DeleteACMEItem forgets what belongs to certificates.
+// DeleteACMEItem removes an item of the ACME certificate storage.
 func (tx *Tx) DeleteACMEItem(key string) { acme.remove(tx, []byte(key)) }
 
 // PutLock writes who holds a lock.
@@ -147,7 +147,7 @@ func (tx *Tx) AppendAudit(e iam.AuditEntry) {
 	audit.put(tx, e)
 }
 
-// PutOutcome remembers what a command came to.
+// PutOutcome stores the result of a command.
 func (tx *Tx) PutOutcome(o Outcome) { outcomes.put(tx, o) }
 
 // ExpireSome removes up to most rows, of all tables together, whose time ended before that instant, and returns how many

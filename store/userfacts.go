@@ -9,18 +9,17 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// userFacts is what lists of users are filtered and ordered by. Its bytes are to be read only, and die with the row.
+// userFacts holds the fields that user lists are filtered and sorted by. Its slices are read-only, and valid only as long as the row.
 type userFacts struct {
 	username, email, firstName, lastName, displayName, externalID []byte
 
-	roles []byte // their ids, each behind the head of a byte string
+	roles []byte // role ids, each preceded by a CBOR byte string header
 
 	active, verified                  bool
 	lockedUntil, createdAt, lastLogin iam.Time
 }
 
-// appendText appends what a search looks through, as it is compared: the folded names and the e-mail address, with a zero byte
-// behind each.
+// appendText appends the user's searchable text: the folded names and email address, each followed by a zero byte.
 func (f *userFacts) appendText(text []byte) []byte {
 	begin := len(text)
 	for _, part := range [...][]byte{f.username, f.email, f.displayName, f.firstName} {
@@ -78,8 +77,8 @@ var externalID = []byte{cborByte, keyExternalID}
 
 var errRow = errors.New("a row in the users table cannot be read")
 
-// read takes the facts out of a row of iam.User without decoding the rest. A search looks at all rows, and decoding one takes
-// thirty times as long. Without places it leaves out what only PlaceIn needs.
+// read extracts the facts from an encoded iam.User. A search reads all rows, and full decoding takes thirty times as long. If places
+// is false, it may skip the fields that only PlaceIn needs.
 func (f *userFacts) read(row []byte, places bool) error {
 	major, pairs, rest := cborHead(row)
 	if major != cborMap {

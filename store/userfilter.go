@@ -11,7 +11,7 @@ import (
 
 // UserFilter says which users FindUsers is about. The zero value lets everybody through.
 type UserFilter struct {
-	// Text is folded and in the form NFC. It is in the names or in the e-mail address, or it is the id in another system.
+	// Text must be folded and in NFC. It matches part of a name or email address, or a whole external id.
 	Text string
 	Role iam.ID // zero: any
 	// Inheritors have Role through a group. Members, unless nil, are the only ones to let through.
@@ -56,7 +56,7 @@ func (u *searchedUser) equal(other *searchedUser) bool {
 
 var foldedSeed = maphash.MakeSeed()
 
-// hashFolded returns 0 for no text alone.
+// hashFolded returns 0 only for the empty string.
 func hashFolded(text string) uint64 {
 	if text == "" {
 		return 0
@@ -85,5 +85,5 @@ func (f *UserFilter) fitsGroups(id iam.ID, u *userState) bool {
 // UserSet is some users. A filter points to it, and so stays comparable.
 type UserSet struct{ IDs map[iam.ID]bool }
 
-// Empty tells whether the set has nobody, as a nil one has.
+// Empty reports whether the set is nil or has no users.
 func (s *UserSet) Empty() bool { return s == nil || len(s.IDs) == 0 }

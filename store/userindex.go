@@ -17,20 +17,20 @@ import (
 var usersAtOnce = 5000 // the tests need fewer
 
 const (
-	// The index is built anew once so many users have changed, or a twentieth of all where that is more.
+	// The index is rebuilt after leastChanged users or a twentieth of all users have changed, whichever is more.
 	leastChanged, partChanged = 10_000, 20
 	// usualSearchMemory bounds the index where SearchMemory is not set.
 	usualSearchMemory = 128 << 20
 )
 
-// userIndex holds what filters look at of all users in memory, about 90 bytes each. The first search builds it.
+// userIndex keeps the searchable fields of all users in memory, about 90 bytes per user. The first search builds it.
 type userIndex struct {
 	mu       sync.Mutex
 	building *building          // nil: nobody builds it
 	blocks   []*userBlock       // in the order of ids; nil: there is no index yet
 	changed  tree[searchedUser] // since the blocks were read; nil: there is no index, and nobody builds one
-	most     int                // users that may have changed
-	tooMany  int                // so many users took too much memory; 0: they never did
+	most     int                // limit on changed users before the index is dropped
+	tooMany  int                // user count at which the index exceeded its memory limit, or 0
 	used     time.Time          // by the last search
 }
 
@@ -40,13 +40,13 @@ type building struct {
 	err  error // once done is closed
 }
 
-// userBlock is what filters look at of users whose ids follow each other.
+// userBlock holds the searchable fields of a range of users, in id order.
 type userBlock struct {
 	ids      []iam.ID
 	text     []byte
 	ends     []uint32 // of each user's text
 	external []uint64 // nil: nobody has one
-	states   []uint16 // numbers of distinct states: there are few
+	states   []uint16 // indexes into distinct, which is short
 	distinct []userState
 }
 
@@ -79,7 +79,7 @@ func (s *Store) FindUsers(ctx context.Context, filter *UserFilter, fn func(iam.I
 	return nil
 }
 
-// DropUserIndex lets go of the memory that FindUsers takes if it was not called for so long. It tells whether there was any.
+// DropUserIndex frees the search index if FindUsers has not been called for the given time, and reports whether it did.
 func (s *Store) DropUserIndex(unused time.Duration) bool {
 	x := &s.users
 	x.mu.Lock()
@@ -287,7 +287,7 @@ func (s *Store) isClosing() bool {
 	}
 }
 
-// note takes in changes, once they can be read.
+// note records changes in the index. Call it after they are visible to readers.
 func (x *userIndex) note(changes []Change) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -303,12 +303,12 @@ func (x *userIndex) note(changes []Change) {
 		if !change.Deleted {
 			var f userFacts
 			if f.read(Encode(&u), false) != nil {
-				x.blocks, x.changed = nil, nil // so that the next search tells
+				x.blocks, x.changed = nil, nil // the next search will report the error
 				return
 			}
 			now = newSearchedUser(u.ID, &f)
 		}
-		// Most changes are to what no filter looks at, such as the last login. Of blocks that are being read nothing is known.
+		// Most changes, such as the last login, affect no filter. During a build there is nothing to compare with, so all are recorded.
 		if was := x.user(u.ID); x.blocks == nil || !was.equal(&now) {
 			x.changed.Set(now)
 		}
@@ -324,7 +324,7 @@ func (x *userIndex) drop() {
 	x.blocks, x.changed = nil, nil
 }
 
-// user returns what filters look at of a user now.
+// user returns a user's current searchable fields.
 func (x *userIndex) user(id iam.ID) searchedUser {
 	if u, ok := x.changed.Get(searchedUser{id: id}); ok {
 		return u

@@ -6,7 +6,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// UserOrder is an order in which all users can be walked, for there is an index of it.
+// UserOrder is a sort order for users that is backed by an index.
 type UserOrder string
 
 // The orders.
@@ -17,9 +17,9 @@ const (
 	UsersByLogin    UserOrder = "users_by_login"
 )
 
-// UserAt is a user at a place of an order. It dies with its Reader.
+// UserAt is a user and their position in a sort order. It is valid only as long as its Reader.
 type UserAt struct {
-	Place []byte // where to go on after this one; to be copied by whoever keeps it
+	Place []byte // the position to continue after; copy it to keep it
 	r     *Reader
 	key   []byte
 	data  []byte // the row, where it is at hand
@@ -37,7 +37,7 @@ func (at UserAt) Fits(filter *UserFilter) bool {
 	return filter.fits(newSearchedUser(at.ID(), &facts))
 }
 
-// facts reads the row, without places only what filters look at.
+// facts reads the row. If places is false, it reads only the fields that filters need.
 func (at UserAt) facts(places bool) (f userFacts) {
 	if err := f.read(at.row(), places); err != nil {
 		at.r.fail(err)
@@ -45,7 +45,7 @@ func (at UserAt) facts(places bool) (f userFacts) {
 	return f
 }
 
-// ID is the user's.
+// ID returns the user's id.
 func (at UserAt) ID() iam.ID { return iam.ID(at.key) }
 
 // PlaceIn is the user's place in an order.
@@ -67,7 +67,7 @@ func (at UserAt) row() []byte {
 	return at.r.bucket(users.bucket).get(at.key)
 }
 
-// ScanHolders calls fn with everybody who has the role. If they are more than most it calls it with nobody, and returns false.
+// ScanHolders calls fn with each user who has the role. If their number exceeds most, it returns false without calling fn.
 func (r *Reader) ScanHolders(role iam.ID, most int, fn func(UserAt)) bool {
 	var keys [][]byte
 	c := r.bucket("users_by_role").cursor()
@@ -93,9 +93,8 @@ func (r *Reader) EachUserAt(ids []iam.ID, fn func(UserAt)) {
 	}
 }
 
-// WalkUsers calls fn with up to most users after a place of the order, nil for its beginning, until fn
-// says no. It returns the place of the last one and whether any may follow. Whoever walks a long list
-// does it in several Views, for an old one keeps the file from using its space again.
+// WalkUsers calls fn with up to most users after a position (nil for the start), until fn returns false. It returns the last position
+// and whether more may follow. Split a long walk over several Views, because an open View keeps the file from reusing free pages.
 func (r *Reader) WalkUsers(order UserOrder, after []byte, descending bool, most int, fn func(UserAt) bool) (last []byte, more bool) {
 	c := r.bucket(string(order)).cursor()
 	next := c.Next

@@ -42,7 +42,7 @@ type list struct {
 	subjects map[listed]int64
 }
 
-// listed is how an id stands in the feed: the first 8 bytes of its SHA-256.
+// listed is an id as it appears in the feed: the first 8 bytes of its SHA-256.
 type listed uint64
 
 func listedOf(id string) listed {
@@ -63,7 +63,7 @@ func (s *state) revoked(c *token.Claims) bool {
 	return s.complete.has(c) || s.added != nil && s.added.has(c)
 }
 
-// has tells whether a token is dead by the rules that the nodes themselves go by: see package view.
+// has reports whether a token is revoked, by the same rules that the nodes use; see package view.
 func (l *list) has(c *token.Claims) bool {
 	if c.Epoch < l.epoch || l.hasIssue(c.ID, c.ClientID, c.ClientGeneration) {
 		return true

@@ -26,7 +26,7 @@ var (
 // DefaultMaxAge is how old the list of revocations may be if the configuration doesn't say.
 const DefaultMaxAge = time.Minute
 
-// genuineBytes is how much memory remembers which tokens had a good signature: half a million of them.
+// genuineBytes is the size of the cache of verified signatures, enough for half a million tokens.
 const genuineBytes = 8 << 20
 
 // Config says which tokens are accepted.
@@ -46,7 +46,7 @@ type Config struct {
 	HTTP *http.Client
 }
 
-// Token is what a good token says.
+// Token holds the claims of a valid token.
 type Token struct {
 	Subject   string // id of the user, or client_id of a program that calls for itself
 	Service   bool   // a program calls for itself

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// Check says which scopes the token of a request has, and returns the request for the next handler. If the token is not good, or
-// nobody can say, it answers with Invalid or Unavailable and returns nil.
+// Check returns the token's scopes and the request for the next handler. If the token is invalid or cannot be checked, it responds
+// with Invalid or Unavailable and returns nil.
 type Check func(w http.ResponseWriter, r *http.Request, token string) (held []string, next *http.Request)
 
-// Require is middleware that lets requests pass whose token check accepts, and has all the scopes.
+// Require returns middleware that passes a request on if check accepts its token and the token has all the scopes.
 func Require(scopes []string, check Check) func(http.Handler) http.Handler {
 	scopes = strings.Fields(strings.Join(scopes, " "))
 	return func(next http.Handler) http.Handler {
@@ -47,7 +47,7 @@ func Invalid(w http.ResponseWriter) {
 	refuse(w, http.StatusUnauthorized, `Bearer error="invalid_token"`)
 }
 
-// Unavailable answers where nobody can say whether the token is good. A 401 would make the caller throw it away.
+// Unavailable responds with 503 when the token cannot be checked. A 401 would make the caller discard the token.
 func Unavailable(w http.ResponseWriter, retryAfter time.Duration) {
 	w.Header().Set("Retry-After", strconv.Itoa(max(1, int(retryAfter.Seconds()))))
 	http.Error(w, http.StatusText(http.StatusServiceUnavailable), http.StatusServiceUnavailable)
