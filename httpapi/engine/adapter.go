@@ -16,27 +16,26 @@ import (
 // handler answers one request. An error becomes the answer.
 type handler func(x *Exchange) error
 
-// Endpoint is what a route does, with what the OpenAPI document must know of it.
+// Endpoint is a route's handler, with the name and types that the OpenAPI document needs.
 type Endpoint struct {
 	serve             handler
 	Name              string       // of the method that serves it
-	Request, Response reflect.Type // nil: the description says what goes in and comes out, if anything does
+	Request, Response reflect.Type // nil: Route.Doc describes the bodies, if there are any
 }
 
-// Raw makes an endpoint of a handler that does everything by itself, what enter does included.
+// Raw wraps an untyped handler, which must call Enter itself.
 func Raw(h handler) Endpoint { return Endpoint{serve: h, Name: methodName(h)} }
 
 // methodName is the name of a method, without its type and package.
 func methodName(f any) string {
 	full := runtime.FuncForPC(reflect.ValueOf(f).Pointer()).Name()
-	return strings.TrimSuffix(full[strings.LastIndex(full, ".")+1:], "-fm") // as the compiler calls a method with its receiver
+	return strings.TrimSuffix(full[strings.LastIndex(full, ".")+1:], "-fm") // the compiler's suffix for method values
 }
 
 // Nothing is the request of a route that takes no body.
 type Nothing struct{}
 
-// Handle makes an endpoint of a use case with types: who calls, how often, what was sent, then the use
-// case, then its answer.
+// Handle wraps a typed handler. The endpoint calls Enter, decodes the request, calls use and encodes the response.
 func Handle[Req, Resp any](use func(context.Context, *Exchange, Req) (Resp, error)) Endpoint {
 	form := shapeOf(reflect.TypeFor[Req]())
 	e := Endpoint{Name: methodName(use), Request: reflect.TypeFor[Req](), Response: reflect.TypeFor[Resp]()}
@@ -71,9 +70,8 @@ func Handle[Req, Resp any](use func(context.Context, *Exchange, Req) (Resp, erro
 	return e
 }
 
-// Enter identifies the caller, counts the request and asks whether the caller may make it. It is
-// counted before it is refused, or guessing tokens would cost nothing. A route that takes client
-// credentials from its body does all of this itself, once it has read that.
+// Enter authenticates, rate-limits and authorizes the caller. Failed authentications count toward the limit, or guessing tokens would be
+// free. A route that accepts client credentials in its body does these steps itself, after reading the body.
 func (x *Exchange) Enter() error {
 	var identified error
 	switch x.Route.Auth {
@@ -100,8 +98,7 @@ func (x *Exchange) Enter() error {
 	return x.permit()
 }
 
-// EnterClient does the same for a route that takes client credentials, of which the ones in the body
-// are given.
+// EnterClient is Enter for a route that accepts client credentials. id and secret come from the request body.
 func (x *Exchange) EnterClient(ctx context.Context, id, secret string) error {
 	identified := x.IdentifyClient(ctx, id, secret)
 	if err := x.admitRoute(); err != nil {

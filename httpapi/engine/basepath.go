@@ -52,7 +52,7 @@ type placedFile struct {
 	file *File
 }
 
-// Under returns the file with the addresses that place makes for a public path. The last result is kept.
+// Under returns the file with its URLs rewritten by place for the public path base. The last result is cached.
 func (f *File) Under(base string, place func(content, base string) string) *File {
 	placed := f.placed.Load()
 	if placed == nil || placed.base != base {

@@ -14,7 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// The largest bodies. What anybody may send without credentials is bounded by what real clients send there.
+// Body size limits. Routes that need no credentials accept only as much as real clients send.
 const (
 	maxForm       = 32 << 10  // token requests: the longest token that fits into a header, twice
 	maxPeople     = 128 << 10 // accounts: a biography of 10,000 characters, all of them escaped
@@ -32,18 +32,18 @@ func (rt *Route) maxBody() int {
 }
 
 const (
-	// firstBody is how much room a body gets before it is known to need more.
+	// firstBody is the initial size of a body buffer.
 	firstBody = 4 << 10
-	// keptBody is how much of that stays for the next request.
+	// keptBody is the largest buffer that is reused for the next request.
 	keptBody = 32 << 10
-	// largeBodyWithin is how long a body may take for which ten seconds are too short on a slow line.
+	// largeBodyWithin is the read timeout for large bodies, which need more than ten seconds on a slow link.
 	largeBodyWithin = time.Minute
-	// usualBodies bounds what lies in memory of bodies that are still arriving, where nothing else is set.
+	// usualBodies is the default for Config.BodyMemory.
 	usualBodies = 64 << 20
 )
 
-// readLater has fasthttp call the handler once the head of a request with a large body is there, and one byte more. It
-// would wait for 8 KiB, and a client that is to be refused may not send them.
+// readLater makes fasthttp call the handler after the headers and the first byte of a large body. By default it waits for 8 KiB, which a
+// client that should be refused may never send.
 func readLater(h *fasthttp.RequestHeader) fasthttp.RequestConfig {
 	if h.ContentLength() > firstBody {
 		return fasthttp.RequestConfig{MaxRequestBodySize: 1}
@@ -51,13 +51,13 @@ func readLater(h *fasthttp.RequestHeader) fasthttp.RequestConfig {
 	return fasthttp.RequestConfig{}
 }
 
-// bodyRoom counts the memory of bodies that are being read, beyond what each request has from the one before.
+// bodyRoom tracks the memory allocated for request bodies. Reused buffers don't count.
 type bodyRoom struct {
 	most int64
 	used atomic.Int64
 }
 
-// take makes room for a body that grows from one size to another. A body on its own always gets it.
+// take reserves memory for a growing body. It always succeeds if no other body holds any.
 func (r *bodyRoom) take(from, to int) bool {
 	more := int64(to - from)
 	if used := r.used.Add(more); used > r.most && used > int64(to) {
@@ -67,8 +67,8 @@ func (r *bodyRoom) take(from, to int) bool {
 	return true
 }
 
-// Body returns what was sent. It is read when it is asked for, which for most routes is after the caller has proven who
-// it is, and memory grows with what arrives: a request that only announces a large body costs nothing.
+// Body reads the request body on first use, which for most routes is after authentication. The buffer grows as data arrives, so a request
+// that only announces a large body costs nothing.
 func (x *Exchange) Body() ([]byte, error) {
 	stream := x.HTTP.RequestBodyStream()
 	if stream == nil {
@@ -127,8 +127,7 @@ func (x *Exchange) grow(text []byte, size int) []byte {
 	return append(x.large[:0], text...)
 }
 
-// tooLarge is the refusal of a body, after it was read and thrown away: a client that is still sending would see a
-// reset in place of the answer.
+// tooLarge drains the body before refusing it. Otherwise a client that is still sending would get a connection reset, not the error.
 func (x *Exchange) tooLarge(rest io.Reader) error {
 	x.drain(rest)
 	unit, most := "KiB", x.maxBody>>10

@@ -10,7 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// isNavigation tells whether a browser is going to show the answer as a page.
+// isNavigation tells whether a browser will display the response as a page.
 func (x *Exchange) isNavigation() bool {
 	h := &x.HTTP.Request.Header
 	if mode := h.Peek("Sec-Fetch-Mode"); len(mode) > 0 { // which browsers send only over TLS

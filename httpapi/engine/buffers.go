@@ -10,19 +10,19 @@ const largeBuffer = 128 << 10
 
 var largeBuffers = sync.Pool{New: func() any { return new([largeBuffer]byte) }}
 
-// LargeAnswer is room for an answer of tens of kilobytes, which is sent without a copy.
+// LargeAnswer is a pooled buffer for a response of tens of kilobytes, which is sent without copying.
 type LargeAnswer struct {
 	bytes.Reader
 	room *[largeBuffer]byte
 }
 
-// NewLargeAnswer returns the room and an empty text in it. The room must be passed to SendLarge, or closed.
+// NewLargeAnswer returns a buffer and an empty slice of it to append to. Pass the buffer to SendLarge, or close it.
 func NewLargeAnswer() (*LargeAnswer, []byte) {
 	room := largeBuffers.Get().(*[largeBuffer]byte)
 	return &LargeAnswer{room: room}, room[:0]
 }
 
-// Close gives the room back. fasthttp calls it when the answer is written.
+// Close returns the buffer to the pool. fasthttp calls it after writing the response.
 func (a *LargeAnswer) Close() error {
 	if a.room != nil {
 		largeBuffers.Put(a.room)

@@ -24,7 +24,7 @@ const (
 	Anyone         authKind = iota
 	Bearer                  // a person or a program with a token
 	Person                  // a person with a token
-	ClientOrBearer          // a token or client credentials, which may lie in the body: the handler asks
+	ClientOrBearer          // a token or client credentials, possibly in the body, so the handler authenticates
 	Directory               // a token, or the credentials of a client in the Authorization header: see tokenFor
 )
 
@@ -98,8 +98,8 @@ func (x *Exchange) identify() error {
 	}
 	foreign := !afterDeadline && x.server.isForeign(claims.Audience)
 	if foreign && !x.Route.AnyAudience {
-		// Others were sent it, and could come here with it in its owner's name (RFC 9068 §4). For the
-		// same reason it must not count as a request of its owner'x.server.
+		// Other services have received this token and could replay it here as its owner (RFC 9068 §4). For the same reason, the request must not
+		// count as the owner's.
 		return iam.Errorf(iam.InvalidToken, "The access token is for another audience. Use a token that has this server as its audience.")
 	}
 	if x.proves = !bytes.EqualFold(scheme, bearer) || claims.KeyThumbprint != ""; x.proves {
@@ -116,9 +116,9 @@ func (x *Exchange) identify() error {
 	return nil
 }
 
-// tokenFor exchanges the credentials of a client for a service token, and returns everything else as it is. Directories such as Okta
-// and Entra ID keep one secret for years, and some of them can only send it as a bearer token: then it is what HTTP Basic would have,
-// which no JWT looks like.
+// tokenFor exchanges client credentials for a service token, and returns other credentials unchanged. Directories such as Okta and Entra ID
+// keep one secret for years, and some can only send it as a bearer token. That token is the HTTP Basic value, which can't be mistaken for a
+// JWT.
 func (x *Exchange) tokenFor(scheme, value []byte) (_, _ []byte, err error) {
 	isBearer := bytes.EqualFold(scheme, bearer)
 	if _, isBasic := parseBasic(value); !isBasic || !isBearer && !bytes.EqualFold(scheme, []byte("Basic")) {
@@ -175,8 +175,7 @@ func (x *Exchange) noPerson() error {
 	return iam.Errorf(iam.Forbidden, "This request needs a user's access token, not a service token.")
 }
 
-// IdentifyClient finds out who calls a route that takes client credentials as well, of which the ones
-// in the body are given.
+// IdentifyClient authenticates the caller by token or client credentials. id and secret come from the request body.
 func (x *Exchange) IdentifyClient(ctx context.Context, id, secret string) error {
 	scheme, value, err := x.Authorization()
 	if err != nil {
@@ -205,9 +204,8 @@ func errTwoWays() error {
 	return iam.Errorf(iam.InvalidRequest, "The request authenticates in more than one way: send the client's credentials either in the Authorization header or in the body.")
 }
 
-// ClientAuth is what the client presents: HTTP Basic in the Authorization header, or the two parameters of
-// the body. RFC 6749 §2.3 asks clients for one way alone, but some send the same credentials both ways, such as
-// lua-resty-openidc. That is taken; two that differ are refused.
+// ClientAuth extracts the client's credentials from HTTP Basic or from the body. RFC 6749 §2.3 allows only one method per request, but some
+// clients, such as lua-resty-openidc, use both. That is accepted if the credentials match.
 func (x *Exchange) ClientAuth(scheme, value []byte, id, secret string) (oauth.ClientAuth, error) {
 	presented := oauth.ClientAuth{ID: id, Secret: secret, Certificates: x.certificates(), IP: x.ip(), At: x.Now}
 	x.presented = id
@@ -240,8 +238,8 @@ func (x *Exchange) ClientAuth(scheme, value []byte, id, secret string) (oauth.Cl
 // (RFC 6749 §2.3.1), which many clients do not do, and nothing in them says whether they are.
 type basicAuth struct {
 	id     string // no client_id has a character that the encoding changes
-	secret string // as it most probably is meant
-	other  string // as it may be meant as well; "" where both are the same
+	secret string // the more likely interpretation
+	other  string // the other interpretation; "" if both are the same
 }
 
 // reads tells whether the header can mean this secret.
@@ -264,7 +262,7 @@ func parseBasic(value []byte) (b basicAuth, ok bool) {
 	b.id, b.secret = formDecoded(id), secret
 	if decoded := formDecoded(secret); decoded != secret {
 		b.secret, b.other = decoded, secret
-		if !strings.Contains(secret, "%") { // a plus sign more often is one than a blank
+		if !strings.Contains(secret, "%") { // a plus sign is more often literal than an encoded space
 			b.secret, b.other = secret, decoded
 		}
 	}

@@ -9,8 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 )
 
-// admitOwn holds a client to its own limits, where it has some. What one of them refuses does not use up
-// the other.
+// admitOwn applies the client's own rate limits, if any. A request that one limit refuses does not count toward the other.
 func (x *Exchange) admitOwn() error {
 	if !x.server.hasOwnLimit(x.Caller) {
 		return nil

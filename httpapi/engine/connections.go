@@ -16,7 +16,7 @@ type Connections struct {
 	PerPeer int // from one address, or one network of IPv6, trusted proxies excepted; 0: any number
 }
 
-// gate closes at once the connections of a listener that are too many.
+// gate is a listener that immediately closes connections over the limit.
 type gate struct {
 	net.Listener
 	*connectionCounts
@@ -28,11 +28,10 @@ type connectionCounts struct {
 	mu   sync.Mutex
 	open int
 	from map[netip.Addr]int
-	told time.Time // when the log was told last
+	told time.Time // time of the last warning
 }
 
-// Bound makes a listener that keeps to the limits of connections. TLS belongs above it: a handshake costs more than
-// the connection.
+// Bound wraps a listener to enforce the connection limits. Add TLS on top of it, because a handshake costs more than a connection.
 func (s *Server) Bound(l net.Listener) net.Listener {
 	return &gate{Listener: s.outlastShortages(l), connectionCounts: &s.connectionCounts, server: s}
 }
@@ -53,7 +52,7 @@ func (g *gate) Accept() (net.Conn, error) {
 	}
 }
 
-// peer is whom a connection counts for; invalid: for nobody, as those of trusted proxies do.
+// peer returns the key for the per-address limit. It is invalid for exempt connections, such as those of trusted proxies.
 func (g *gate) peer(c net.Conn) netip.Addr {
 	tcp, ok := c.RemoteAddr().(*net.TCPAddr)
 	if !ok {
@@ -110,7 +109,7 @@ func (g *gate) leave(peer netip.Addr) {
 	}
 }
 
-// refuse closes a connection without a word: nobody knows yet whether TLS is spoken on it. The log is told once a minute.
+// refuse closes a connection without a response, because it may or may not use TLS. It logs at most once a minute.
 func (g *gate) refuse(c net.Conn, peer netip.Addr, reason string) {
 	_ = c.Close()
 	g.server.metrics.refusedConnections.WithLabelValues(reason).Inc()

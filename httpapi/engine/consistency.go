@@ -12,17 +12,16 @@ import (
 	"github.com/keystone-auth/keystone/internal/lease"
 )
 
-// How a caller says how true an answer has to be, and learns how late one is.
+// Headers that request a consistency level and report how stale a response is.
 const (
 	HeaderConsistency = "Keystone-Consistency"
 	HeaderStaleness   = "Keystone-Staleness-Ms"
 	HeaderFeedAge     = "Keystone-Feed-Age" // at a site: how many seconds ago the center made the feed that is applied
-	latest            = time.Hour           // more nobody may ask for: tokens live no longer, mostly
+	latest            = time.Hour           // the maximum staleness a caller may allow; few tokens live longer
 )
 
-// settle waits until this node may answer from its own state. It comes before anything is read, the
-// caller's own credentials included: a token that was revoked must not open a door on a node that has not
-// heard of it.
+// settle waits until this node may answer from its own state. It must run before any read, including authentication, or a lagging node could
+// accept a revoked token.
 func (x *Exchange) settle() error {
 	if x.Route.NoLease || x.Route.BeforeReady && (x.Route.Auth == Anyone || x.Operator) {
 		x.Now = x.server.Now()
@@ -34,8 +33,8 @@ func (x *Exchange) settle() error {
 	}
 	alone := x.Route.Alone && wanted.Level == lease.Leased
 	if alone {
-		// It is needed most when there is no majority, and tells nothing but how the nodes are: not even a token that
-		// was revoked a moment ago is worth hiding that from its operator.
+		// These routes only report node status, and are needed most when there is no quorum. Keeping them available to operators is worth
+		// accepting a token that was just revoked.
 		wanted.Level = lease.Local
 	}
 	reading, err := x.server.State.AwaitReadable(x.server.life, wanted)
@@ -47,7 +46,7 @@ func (x *Exchange) settle() error {
 		return err
 	}
 	x.index = reading.Index
-	if reading.Day != 0 { // by this node's own clock, which may have been set wrong, expired tokens could be good again
+	if reading.Day != 0 { // a wrong local clock could make expired tokens valid again
 		x.Now = iam.Time(0).Add(reading.Day)
 	}
 	if term := x.server.View.FeedTerm(); term != nil {
@@ -64,9 +63,8 @@ func appendFeedAge(b []byte, term *iam.FeedTerm, now iam.Time) []byte {
 	return strconv.AppendInt(b, int64(max(0, now.Sub(term.AsOf))/time.Second), 10)
 }
 
-// consistency is what the caller asks for. Less than the usual is for those alone who ask about others
-// and prove themselves by client credentials: with a bearer token somebody could ask that his own
-// revocation be overlooked.
+// consistency returns the requested consistency level. Stale reads are only for callers that ask about others and authenticate with client
+// credentials. A caller with a bearer token could use them to evade its own revocation.
 func (x *Exchange) consistency() (lease.Consistency, error) {
 	text := x.HTTP.Request.Header.Peek(HeaderConsistency)
 	if len(text) == 0 {

@@ -9,21 +9,19 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// What pages of the allowed origins may send and read beyond what every page may (Fetch §3.3.6), and
-// for how many seconds a browser may remember that.
+// The headers that allowed origins may send and read beyond the CORS safelist (Fetch §3.3.6), and the preflight cache time in seconds.
 const (
 	corsRequestHeaders = "Authorization, Content-Type, DPoP, Idempotency-Key, If-Match, Keystone-Consistency, X-Request-ID, X-Requested-With"
 	corsAnswerHeaders  = "ETag, Keystone-Feed-Age, Keystone-Index, Keystone-Staleness-Ms, Retry-After, WWW-Authenticate, X-Request-ID, X-RateLimit-Limit, X-RateLimit-Remaining, X-RateLimit-Reset"
 	corsMaxAge         = "600"
 )
 
-// preflighted is the route of the questions that browsers ask before they send a request.
+// preflighted is the route of CORS preflight requests.
 var preflighted = Route{Method: fasthttp.MethodOptions, Path: "preflight", BeforeReady: true, LogDebug: true}
 
-// shared adds to every answer what tells a browser whether the page that asked may read it; errors are
-// no exception, or a page could not tell a wrong password from a broken network. An origin is allowed
-// when it is on the list, letter by letter. "null" never is: files and sandboxed frames of anybody have
-// it. Without a list no answer says anything, and browsers let no page read it.
+// shared adds CORS headers to every response. That includes errors, or a page could not tell a wrong password from a network failure. An
+// origin must match the list exactly. "null" never matches, because any local file or sandboxed frame has it. With an empty list, shared
+// adds no headers.
 func (s *Server) shared(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	if len(s.AllowedOrigins) == 0 {
 		return h
@@ -39,15 +37,14 @@ func (s *Server) share(ctx *fasthttp.RequestCtx) {
 		return
 	}
 	answer := &ctx.Response.Header
-	// On answers to everybody, or a cache would hand one page the answer that was made for another.
+	// Always set Vary, or a cache could serve one origin's response to another.
 	answer.Add(fasthttp.HeaderVary, fasthttp.HeaderOrigin)
 	origin := string(ctx.Request.Header.Peek(fasthttp.HeaderOrigin))
 	if !s.originAllowed(origin) {
 		return
 	}
 	answer.Set(fasthttp.HeaderAccessControlAllowOrigin, origin)
-	// Pages written for the system that Keystone takes the place of ask with credentials. No route of the API reads a
-	// cookie, so this gives them nothing that they do not send by themselves.
+	// Pages written for the legacy system send requests with credentials. No API route reads cookies, so this grants them nothing extra.
 	answer.Set(fasthttp.HeaderAccessControlAllowCredentials, "true")
 	answer.Set(fasthttp.HeaderAccessControlExposeHeaders, corsAnswerHeaders)
 }
@@ -59,9 +56,8 @@ func (s *Server) originAllowed(origin string) bool {
 	return origin != "" && origin != "null" && slices.Contains(s.AllowedOrigins, origin)
 }
 
-// preflight answers the question whether a page may send a request to a path that takes the methods.
-// OPTIONS that is no such question is a method like others that the path does not take.
-// anyOrigin is for paths that every page may call, without credentials.
+// preflight handles CORS preflights for a path with the given methods. Other OPTIONS requests get 405. anyOrigin is for paths that every
+// page may call without credentials.
 func (s *Server) preflight(methods []string, anyOrigin bool) fasthttp.RequestHandler {
 	list := strings.Join(methods, ", ")
 	yes := s.serve(&preflighted, func(x *Exchange) error {
@@ -93,7 +89,7 @@ func (s *Server) preflight(methods []string, anyOrigin bool) fasthttp.RequestHan
 	}
 }
 
-// forApplication sends only those preflights to a route that a proxy forwards for an application. All others are about Keystone itself.
+// forApplication passes a preflight to h only if a proxy forwarded it for an application. Other preflights are for Keystone itself.
 func (s *Server) forApplication(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	own := s.preflight([]string{fasthttp.MethodOptions}, false)
 	return func(ctx *fasthttp.RequestCtx) {

@@ -13,22 +13,22 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// bodyKind says what a route takes.
+// bodyKind is the body format that a route accepts.
 type bodyKind uint8
 
-// What a route takes.
+// The body formats.
 const (
 	BodyNone     bodyKind = iota
-	BodyJSON              // JSON whose every member is known
-	BodyOAuth             // JSON or a form; unknown members and parameters are passed over (RFC 6749 §3.2)
+	BodyJSON              // JSON; unknown fields are refused
+	BodyOAuth             // JSON or a form; unknown fields and parameters are ignored (RFC 6749 §3.2)
 	BodyForm              // a form alone, as the standard OAuth endpoints
 	BodySCIM              // JSON also under the media type of RFC 7644 §3.1; the handler reads it
-	BodyOpenJSON          // JSON; unknown members are passed over (RFC 7591 §2)
+	BodyOpenJSON          // JSON; unknown fields are ignored (RFC 7591 §2)
 	BodyBytes             // of any type; the handler reads it
 )
 
-// Decode reads the request's body into the struct that into points to. No body at all is the empty
-// request: what is missing then is said by name.
+// Decode reads the request body into the struct that into points to. A missing body counts as an empty request, so that validation can name
+// the missing fields.
 func (x *Exchange) Decode(into any, shape formShape) error {
 	kind := x.Route.Body
 	if kind == BodyNone {
@@ -94,8 +94,7 @@ func (x *Exchange) ContentType() (isForm bool, err error) {
 	return false, iam.Errorf(iam.UnsupportedMediaType, "The body must be application/json or application/x-www-form-urlencoded.")
 }
 
-// decodeJSON is strict about the text: a member given twice, another letter case or broken UTF-8 let
-// two readers of one request see two different things.
+// decodeJSON is strict, because duplicate fields, case differences or invalid UTF-8 could make two parsers disagree about a request.
 func decodeJSON(body []byte, kind bodyKind, into any) error {
 	body = bytes.TrimPrefix(body, []byte("\ufeff")) // as files made on Windows begin (RFC 8259 §8.1)
 	if trimmed := bytes.TrimLeft(body, " \t\r\n"); len(trimmed) == 0 || trimmed[0] != '{' {

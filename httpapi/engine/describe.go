@@ -11,23 +11,23 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// Doc is what the OpenAPI document says of a route beyond what follows from its row and its types.
+// Doc holds the OpenAPI documentation that can't be derived from the Route and its types.
 type Doc struct {
 	Tag     string // one of tags
 	Summary string // a few words without a full stop
 	Text    string // what there is to know beyond that, in sentences
-	Success string // of the good answer; empty: nothing to add
+	Success string // describes the success response; optional
 	ID      string // the operationId; empty: the name of the handler, for which it must be the only route
 	InPath  string // of the parameter in the path
 
 	Query     []Parameter // beyond those that every list has
-	Sorts     []string    // fields by which the list can be sorted, the one by which it is unasked first
-	Rising    bool        // unasked the list is in rising order
+	Sorts     []string    // sortable fields, the default first
+	Rising    bool        // the default order is ascending
 	Versioned bool        // the answer has an ETag, and a change takes If-Match
 	IfMatch   bool        // a POST that takes If-Match
 	Cached    bool        // the answer has an ETag, and is 304 to a matching If-None-Match
-	Headers   []string    // of a good answer, beyond those that follow from the row
-	Fails     []iam.Code  // refusals beyond those that follow from the row
+	Headers   []string    // success headers that the Route does not imply
+	Fails     []iam.Code  // errors that the Route does not imply
 
 	Bodies, Answers []Sample // examples; none: one that is made of the type
 

@@ -61,8 +61,7 @@ var statuses = map[iam.Code]int{
 	iam.ExpiredToken:         fasthttp.StatusBadRequest,
 }
 
-// standardCodes are the words that the standard OAuth endpoints use instead of ours, for standard
-// clients know no others (RFC 6749 §5.2, RFC 7662 §2.3).
+// standardCodes maps Keystone's error codes to the only ones that standard OAuth clients know (RFC 6749 §5.2, RFC 7662 §2.3).
 var standardCodes = map[iam.Code]iam.Code{
 	iam.ValidationError: iam.InvalidRequest,
 	iam.Unauthorized:    iam.InvalidClient,
@@ -75,7 +74,7 @@ var standardCodes = map[iam.Code]iam.Code{
 	iam.SecondFactorUnset:    iam.InvalidGrant,
 }
 
-// StandardCode is the word of the standard OAuth endpoints for a refusal.
+// StandardCode translates an error code for the standard OAuth endpoints.
 func StandardCode(code iam.Code) iam.Code {
 	if standard, ok := standardCodes[code]; ok {
 		return standard
@@ -83,7 +82,7 @@ func StandardCode(code iam.Code) iam.Code {
 	return code
 }
 
-// Codes are all words that a refusal can be, in the order of the alphabet.
+// Codes returns all error codes, sorted.
 func Codes() []string {
 	var all []string
 	for code := range statuses {
@@ -93,8 +92,8 @@ func Codes() []string {
 	return all
 }
 
-// codeOf is the word for a refusal on the exchange's route. On the standard OAuth endpoints a client that
-// is refused before it counts as authenticated, for its address, is one whose authentication failed.
+// codeOf translates an error code for the route. Standard OAuth endpoints report invalid_client if a client is refused before it is
+// authenticated, because of its IP address.
 func (x *Exchange) codeOf(refusal iam.Code) iam.Code {
 	if !x.Route.Standard {
 		return refusal
@@ -120,9 +119,8 @@ func StatusOf(code iam.Code, standard bool) int {
 // statusCreated is the status of an answer that made something.
 const statusCreated = fasthttp.StatusCreated
 
-// RefusalOf turns any error into what may be told: an *iam.Error as it is, a deadline as a node that
-// is too slow, and everything else as an internal error without a word about its cause. The second
-// value is the cause, for the log, where the answer does not hold it.
+// RefusalOf converts an error into one that is safe to show the caller. An *iam.Error is kept, a timeout or damaged data becomes
+// "unavailable", and anything else a generic internal error. The second result is the hidden cause, for the log.
 func RefusalOf(err error) (*iam.Error, error) {
 	var refusal *iam.Error
 	switch {
@@ -138,8 +136,7 @@ func RefusalOf(err error) (*iam.Error, error) {
 	return iam.Errorf(iam.InternalError, "An unexpected error occurred. Search the server's log for the request_id."), err
 }
 
-// Fail replaces whatever the answer held by the refusal, and returns the body for whoever has more to
-// say.
+// Fail replaces the response with an error. It returns the error body so that the caller can extend it.
 func (x *Exchange) Fail(err error) api.Problem {
 	refusal, cause := RefusalOf(err)
 	if cause != nil {
@@ -189,8 +186,8 @@ func (x *Exchange) Fail(err error) api.Problem {
 // PathResourceMetadata is where clients read how to get a token for the API (RFC 9728 §3).
 const PathResourceMetadata = "/.well-known/oauth-protected-resource"
 
-// challenge tells how to authenticate, as every 401 must (RFC 9110 §15.5.2, RFC 6750 §3), and which
-// scope is missing; no other answer may, for it would send its reader to look for better credentials.
+// challenge sets WWW-Authenticate on every 401 (RFC 9110 §15.5.2, RFC 6750 §3), and for a missing scope. On other responses the header would
+// wrongly suggest that better credentials would help.
 func (x *Exchange) challenge(refusal, code iam.Code) {
 	offer := func(scheme, more string) {
 		x.HTTP.Response.Header.Add(fasthttp.HeaderWWWAuthenticate, scheme+` realm="keystone"`+more)
@@ -224,13 +221,13 @@ func NoSuchPath() error {
 	return iam.Errorf(iam.NotFound, "There is nothing at this path.").Breaks(iam.RuleNoEndpoint)
 }
 
-// retrySeconds rounds up, for a second too early is a refusal again.
+// retrySeconds rounds up, because an early retry would be refused again.
 func retrySeconds(d time.Duration) int64 {
 	return max(1, int64(math.Ceil(d.Seconds())))
 }
 
-// path is the request's path for an error body: text, and of a length that nobody can abuse. It is
-// empty where fasthttp could not read the request, or has forgotten what it read of it.
+// path returns the request path for an error body, truncated and as valid UTF-8. It is empty if fasthttp could not parse the request or has
+// already reset it.
 func (x *Exchange) path() string {
 	if len(x.HTTP.Request.Header.RawHeaders()) == 0 {
 		return ""
@@ -242,8 +239,7 @@ func (x *Exchange) path() string {
 	return strings.ToValidUTF8(string(path), "\uFFFD")
 }
 
-// Encode writes v as the body. A value that has no JSON form is a bug, which becomes an internal
-// error in recovered.
+// Encode writes v as the JSON body. A value that can't be encoded is a bug: Encode panics, and call reports an internal error.
 func (x *Exchange) Encode(v any) { x.Send(marshal(v)) }
 
 func marshal(v any) []byte {

@@ -26,31 +26,31 @@ type Exchange struct {
 	Route    *Route
 	id       string // the request's id, as in X-Request-ID
 	start    time.Time
-	Now      iam.Time // of the beginning, or when it was settled that this node may answer
+	Now      iam.Time // the start of the request, updated once this node may answer
 	Caller   oauth.Caller
 	Operator bool
 	from     netip.Addr // who asks, see Server.address
 	index    uint64     // of the last log entry that the answer is sure to reflect
 	code     iam.Code   // of the refusal, if it was one
-	cause    error      // what the log is told and the caller is not
+	cause    error      // logged, but hidden from the caller
 
-	receipts  *fsm.Receipts  // of what was taken away; nil where nothing can be
-	diagnosis *iam.Diagnosis // nil until somebody has something to say
+	receipts  *fsm.Receipts  // of revocations; nil unless Route.Revokes
+	diagnosis *iam.Diagnosis // created on first use
 
 	presented string // the client_id that the caller named, true or not
 	proves    bool   // the access token is or should be bound to a key
 
 	Form *form // of the body, where it is one
 
-	sent    []byte             // room for the body, which the next request gets
+	sent    []byte             // body buffer, reused by the next request
 	large   *[largeBuffer]byte // borrowed for a body that needs more
 	maxBody int                // how large it may be
-	counted int                // how much of room it takes
+	counted int                // bytes reserved in room
 	room    *bodyRoom
 }
 
-// exchanges are used again: at 50,000 requests a second the collector took a tenth of the processors for them.
-// So nothing may keep one beyond its request.
+// exchanges is a pool, because at 50,000 requests a second garbage collecting them took a tenth of the CPU time. Never keep an Exchange
+// after its request ends.
 var exchanges = sync.Pool{New: func() any { return &Exchange{Form: new(form)} }}
 
 func (s *Server) newExchange(ctx *fasthttp.RequestCtx, rt *Route) *Exchange {
@@ -74,8 +74,7 @@ func (x *Exchange) release() {
 // Its type is not exported, so nothing in a request can set it.
 type operatorMark struct{}
 
-// serve makes the fasthttp handler of a route. It is the one way in: whatever happens inside, the
-// answer has the common headers, and one log line and one count say how it ended.
+// serve builds a route's fasthttp handler. It ensures that every request gets the common headers, and is logged and counted once.
 func (s *Server) serve(rt *Route, h handler) fasthttp.RequestHandler {
 	m, head, maxBody := s.metrics.endpoint(rt), commonHead(rt), rt.maxBody()
 	return func(ctx *fasthttp.RequestCtx) {
@@ -123,8 +122,8 @@ func (x *Exchange) call(h handler) {
 	x.refused(err)
 }
 
-// confirmMissing holds back the answer that what was to be removed does not exist. Another request may have removed it a moment
-// ago and still wait for the other nodes, and whoever repeats a request takes "not found" for a success.
+// confirmMissing delays the "not found" of a deletion or revocation. Another request may have just removed the resource and still be waiting
+// for the other nodes, and a client that retries treats "not found" as success.
 func (x *Exchange) confirmMissing(err error) error {
 	if iam.CodeOf(err) != iam.NotFound || !x.Route.Revokes && x.Route.Method != fasthttp.MethodDelete {
 		return err
@@ -225,7 +224,7 @@ func (x *Exchange) log(status int, took time.Duration) {
 	if !x.server.Logger.Enabled(ctx, level) {
 		return
 	}
-	// Not by way of the Logger, which would walk the stack for the line of this call each time.
+	// Bypass the Logger, which would walk the stack each time to find the source line.
 	line := slog.NewRecord(x.start.Add(took), level, "request", 0)
 	line.AddAttrs(
 		slog.String("method", x.Method()), slog.String("endpoint", x.Route.Path), slog.Int("status", status),
@@ -240,11 +239,10 @@ func (x *Exchange) log(status int, took time.Duration) {
 	if x.cause != nil {
 		line.AddAttrs(slog.String("error", x.cause.Error()))
 	}
-	_ = x.server.Logger.Handler().Handle(ctx, line) // nobody is left to be told that a line could not be written
+	_ = x.server.Logger.Handler().Handle(ctx, line) // there is nowhere to report a logging error
 }
 
-// Method is the request's method if it is one that HTTP knows: a made-up one must not reach the log
-// or become a label, of which there would be any number.
+// Method returns the request method, or "other" for a nonstandard one, to keep arbitrary values out of logs and metric labels.
 func (x *Exchange) Method() string {
 	if x.Route.Method != "" {
 		return x.Route.Method
@@ -259,7 +257,7 @@ func (x *Exchange) Method() string {
 
 const headerRequestID = "X-Request-ID"
 
-// The headers that every answer has of its own, as fasthttp spells them: it need not look at each letter again.
+// Per-response header names in canonical form, so that fasthttp need not normalize them.
 var (
 	requestIDKey = []byte("X-Request-Id")
 	indexKey     = []byte("Keystone-Index")
@@ -325,7 +323,7 @@ func noStore(h *fasthttp.ResponseHeader) {
 // ip is the address of who asks; it is not valid for the operator's socket.
 func (x *Exchange) ip() netip.Addr { return x.from }
 
-// Origin says who asks, for the log of changes and for the recognition of a retry.
+// Origin describes the caller, for the audit log and for detecting retries.
 func (x *Exchange) Origin() fsm.Origin {
 	o := fsm.Origin{
 		RequestID: x.idempotencyID(), Actor: x.actor(),
@@ -339,7 +337,7 @@ func (x *Exchange) Origin() fsm.Origin {
 	return o
 }
 
-// actor is empty for who proved no identity.
+// actor is empty for an unauthenticated caller.
 func (x *Exchange) actor() string {
 	if x.Caller.Claims == nil && x.Caller.Client == nil && !x.Caller.Operator {
 		return ""
@@ -347,11 +345,10 @@ func (x *Exchange) actor() string {
 	return x.Caller.Actor()
 }
 
-// idempotencyID makes a request id of the caller's Idempotency-Key, so that a retry, on whatever
-// node, is answered with the outcome of the first request. Everything that makes the request what it is
-// goes into the id, or a different request with the same key would be told that it was done. That
-// includes the credentials: two devices of one person send the same logout, each for its own session.
-// Who asks for a token proves an identity later, so oauth.Token adds the client to the id.
+// idempotencyID derives a request ID from the Idempotency-Key, so that a retry on any node gets the first request's outcome. The ID covers
+// the request's content, or a different request with the same key would be reported as done. It also covers the credentials, because two
+// devices of one user send identical logouts for different sessions. Token requests authenticate later, so oauth.Token adds the client to
+// the ID.
 //
 // Routes whose answers hold fresh secrets that are kept nowhere (a login, a service token, a client
 // secret) have no idempotency: the outcome that is remembered could not give them again. Lock-downs and
@@ -375,11 +372,10 @@ func (x *Exchange) idempotencyID() iam.ID {
 	return id
 }
 
-// Reflects says that the answer holds what the log entry at index did.
+// Reflects records that the response includes the effect of the log entry at index.
 func (x *Exchange) Reflects(index uint64) { x.index = max(x.index, index) }
 
-// tellIndex tells the caller how new the answer is, with the digits in a buffer of the stack's: every
-// introspection has them.
+// tellIndex sets the Keystone-Index header. It uses a stack buffer, because it runs for every introspection.
 func (x *Exchange) tellIndex() {
 	var digits [20]byte
 	x.HTTP.Response.Header.SetCanonical(indexKey, strconv.AppendUint(digits[:0], x.index, 10))

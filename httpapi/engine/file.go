@@ -12,7 +12,7 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// File is something of a fixed content that browsers load, kept as it travels.
+// File is a static asset, stored compressed.
 type File struct {
 	mediaType string
 	packed    []byte
@@ -21,7 +21,7 @@ type File struct {
 	placed    atomic.Pointer[placedFile]
 }
 
-// NewFile makes a file of what is compressed with gzip.
+// NewFile creates a File from gzip data.
 func NewFile(mediaType string, packed []byte) *File {
 	sum := sha256.Sum256(packed)
 	return &File{
@@ -30,14 +30,14 @@ func NewFile(mediaType string, packed []byte) *File {
 	}
 }
 
-// NewAnswer makes a file of what only a few requests will get.
+// NewAnswer creates a File with fast compression, for content that is served only a few times.
 func NewAnswer(mediaType string, plain []byte) *File {
 	f := NewFile(mediaType, pack(plain, gzip.BestSpeed))
 	f.plain = func() []byte { return plain }
 	return f
 }
 
-// Pack compresses what is made here.
+// Pack compresses generated content for NewFile.
 func Pack(plain []byte) []byte { return pack(plain, gzip.BestCompression) }
 
 // pack compresses. Neither writing to memory nor reading what we packed ourselves can fail.
@@ -61,7 +61,7 @@ func unpack(packed []byte) []byte {
 	return plain
 }
 
-// Give answers with a file, or with nothing where the browser has it already.
+// Give sends a file, or 304 if the browser's copy is current.
 func (x *Exchange) Give(f *File) {
 	h := &x.HTTP.Response.Header
 	tag, body := `"`+f.Hash+`"`, f.plain
@@ -71,7 +71,7 @@ func (x *Exchange) Give(f *File) {
 	}
 	h.Set(fasthttp.HeaderVary, fasthttp.HeaderAcceptEncoding)
 	h.Set(fasthttp.HeaderETag, tag)
-	h.Set(fasthttp.HeaderCacheControl, "no-cache") // kept, but asked about
+	h.Set(fasthttp.HeaderCacheControl, "no-cache") // cached, but revalidated
 	if x.Query("v") == f.Hash {
 		h.Set(fasthttp.HeaderCacheControl, "public, max-age=31536000, immutable") // another content has another address
 	}

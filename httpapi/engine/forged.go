@@ -8,8 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 )
 
-// To find out that a token is made up takes as long as to answer several questions about good ones. A caller who sends many of
-// them gets his answers later and later. He is not refused, because a whole company may be behind one address.
+// Detecting a forged token costs as much as checking several valid ones, so an address that sends many gets increasing delays. It is not
+// blocked, because a whole company may share one address.
 const (
 	forgedPerSecond = 100 // of an address are answered without a pause
 	longestPause    = time.Second

@@ -14,7 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// form is the parameters of a body, which die with the request.
+// form holds the parameters of a form body. They are valid only during the request.
 type form struct {
 	parameters []parameter
 	decoded    fasthttp.Args // holds those of a form with escapes
@@ -42,8 +42,8 @@ func (f *form) Read(body []byte) error {
 	return nil
 }
 
-// split reads a form without escapes, as nearly all are that ask about a token. What it finds lies in the
-// body: the library looks at each byte and copies it, which took a tenth of an introspection.
+// split parses a form without escapes, which covers nearly all introspections. The results point into body. fasthttp's parser copies byte by
+// byte, which took a tenth of an introspection's time.
 func (f *form) split(body []byte) {
 	for len(body) > 0 {
 		var pair []byte
@@ -65,7 +65,7 @@ func (f *form) decode(body []byte) error {
 	return nil
 }
 
-// fewParameters are compared with each other, which for as many as a request needs is quicker than a map.
+// fewParameters is the count up to which comparing pairs finds duplicates faster than a map.
 const fewParameters = 8
 
 func (f *form) repeats() bool {
@@ -89,7 +89,7 @@ func (f *form) repeats() bool {
 	return false
 }
 
-// mayRepeat tells whether a parameter is a list of which each member has its own line (RFC 8707 §2).
+// mayRepeat tells whether a parameter may appear more than once (RFC 8707 §2).
 func mayRepeat(key string) bool { return key == "resource" }
 
 // Values returns all parameters.

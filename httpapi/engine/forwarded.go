@@ -9,11 +9,10 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Who asks. Limits, allow-lists of clients and the audit log go by the address, so a header that anybody
-// may send must not decide it: only what a proxy that the operator trusts has added counts.
+// Rate limits, client allowlists and the audit log rely on the caller's IP address. Anybody can send forwarding headers, so only the entries
+// added by trusted proxies count.
 
-// address is the other end of the connection, or whom a trusted proxy there asks for. It is not valid for
-// the operator's socket.
+// address returns the peer's IP address, or the one forwarded by a trusted proxy. It is invalid on the operator's socket.
 func (s *Server) address(ctx *fasthttp.RequestCtx) netip.Addr {
 	tcp, ok := ctx.RemoteAddr().(*net.TCPAddr)
 	if !ok {
@@ -21,7 +20,7 @@ func (s *Server) address(ctx *fasthttp.RequestCtx) netip.Addr {
 	}
 	peer := tcp.AddrPort().Addr().Unmap()
 	if !s.trusts(peer) {
-		if ctx.ConnRequestNum() <= 1 { // proxies keep their connections, and every request comes past here
+		if ctx.ConnRequestNum() <= 1 { // only once per connection: proxies reuse theirs, and this is a hot path
 			s.tellOfProxy(&ctx.Request.Header, peer)
 		}
 		return peer
@@ -30,7 +29,7 @@ func (s *Server) address(ctx *fasthttp.RequestCtx) netip.Addr {
 }
 
 // tellOfProxy warns once about a proxy that the operator has not listed, because its clients then share one rate limit.
-// Proxies are near: what strangers on the internet send is not worth a line.
+// Public addresses are ignored, because real proxies are on the local network.
 func (s *Server) tellOfProxy(h *fasthttp.RequestHeader, peer netip.Addr) {
 	isNear, forwards := peer.IsPrivate() || peer.IsLoopback(), len(h.Peek("X-Forwarded-For")) > 0 || len(h.Peek("Forwarded")) > 0
 	if !isNear || !forwards {
@@ -51,12 +50,11 @@ func (s *Server) trusts(addr netip.Addr) bool {
 	return false
 }
 
-// forwardedFor is the address that X-Forwarded-For or Forwarded (RFC 7239) names, or that of the proxy if
-// it names none. A proxy writes one of the two and may hand on what a client wrote into the other, so if
-// both are there they must agree. If they do not, the request comes from nowhere, and not from the proxy:
-// a client could else get onto an allow-list that names the proxy's network.
+// forwardedFor returns the address in X-Forwarded-For or Forwarded (RFC 7239), or else the proxy's. A proxy sets one header and may pass on
+// the other from the client, so the two must agree. If they don't, the result is invalid. Falling back to the proxy's address would let a
+// client pass an allowlist that contains the proxy's network.
 func (s *Server) forwardedFor(h *fasthttp.RequestHeader, proxy netip.Addr) netip.Addr {
-	// Joined at once: the next PeekAll takes the place of what this one found.
+	// Join immediately, because the next PeekAll overwrites this result.
 	list := bytes.Join(h.PeekAll("X-Forwarded-For"), []byte(","))
 	standard := bytes.Join(h.PeekAll("Forwarded"), []byte(","))
 	a, named := s.rightmost(string(list), parseNode)
@@ -72,11 +70,9 @@ func (s *Server) forwardedFor(h *fasthttp.RequestHeader, proxy netip.Addr) netip
 	return proxy
 }
 
-// rightmost is the last address of a list that is not a trusted proxy's. Each proxy adds the address
-// that it was asked from at the end, so everything to the left of that is hearsay: it is not looked at,
-// and a chain that cannot be read up to there, or has nothing but proxies, names nobody. Commas are
-// looked for from the end, whatever quotation marks say: one that a client left open must not swallow
-// what the proxy added.
+// rightmost returns the last address in a list that is not a trusted proxy. Each proxy appends its peer's address, so entries further left
+// are untrusted and ignored. It returns false if it meets a malformed entry or finds only proxies. It splits from the end and ignores
+// quotes, so that a client's unclosed quote can't hide the proxy's entry.
 func (s *Server) rightmost(rest string, parse func(string) (netip.Addr, bool)) (netip.Addr, bool) {
 	for more := true; more; {
 		var last string

@@ -10,7 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 )
 
-// Guesses is what a token request counts under if it fails: see login.Throttle.
+// Guesses identifies the rate limits that a failed token request counts toward; see login.Throttle.
 type Guesses struct{ guess login.Guess }
 
 // GuessesOf names the limits for a password or a client secret.
@@ -50,7 +50,7 @@ func (*Exchange) MayFail(g Guesses) error { return g.guess.Allow() }
 // CountFailure counts the request if it was a wrong guess, and returns its outcome.
 func (*Exchange) CountFailure(g Guesses, outcome error) error { return g.guess.Settle(outcome) }
 
-// Proven returns what is asked when a password was right.
+// Proven returns the rate limit check to run after a correct password.
 func (x *Exchange) Proven(g Guesses) func(iam.ID) error {
 	test, replica := x.loadTest(), x.server.State
 	return func(user iam.ID) error {
@@ -67,7 +67,7 @@ func (x *Exchange) Peer() *login.Peer {
 	return &login.Peer{Unlimited: x.Operator, Report: x.limitHeaders, InLoadTest: func(user iam.ID) bool { return test.CoversUser(replica, user) }}
 }
 
-// EnterQueue waits for a place among the logins of the same address, and returns what gives it back.
+// EnterQueue waits for a login slot for the caller's address. Call leave to release it.
 func (*Exchange) EnterQueue(ctx context.Context, g Guesses) (leave func(), err error) {
 	return g.guess.Queue(ctx)
 }
@@ -75,7 +75,7 @@ func (*Exchange) EnterQueue(ctx context.Context, g Guesses) (leave func(), err e
 // userCodes is how many wrong codes of devices an address may type. There are 20^8, of which few are in use.
 var userCodes = ratelimit.Limit{Name: "user_code", Count: 10, Per: time.Hour}
 
-// AdmitUserCode counts a code that somebody typed for a device. settle is told how it ended: only wrong ones count.
+// AdmitUserCode rate-limits the entry of a device's user code. Call settle with the outcome, so that only wrong codes count.
 func (x *Exchange) AdmitUserCode() (settle func(error), err error) {
 	limiter := x.server.Limiter
 	if limiter == nil || x.Operator {

@@ -76,8 +76,8 @@ func validPort(h []byte) bool {
 	return h[0] == ':' && err == nil && port > 0
 }
 
-// validName takes the names of DNS, with underscores, which container networks use. A name whose last label
-// is a number is an address to browsers, which they send in its usual spelling alone.
+// validName accepts DNS names, plus the underscores that container networks use. Browsers treat a name whose last label is a number as an IP
+// address, and send it only in canonical form.
 func validName(name []byte) bool {
 	name = bytes.TrimSuffix(name, []byte("."))
 	if len(name) == 0 || len(name) > 253 {

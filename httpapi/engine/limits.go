@@ -24,14 +24,14 @@ const (
 	LimitRegister           // by address
 	LimitByGrant            // login, refresh or service token: the handler knows which
 	LimitByClient           // the calling client's own: the handler knows which
-	LimitMail               // by address: it ends in a message
+	LimitMail               // by address: the request sends a message
 	LimitPassword           // by person: it tries a password
 	LimitPage               // by address: a login is several pages, and many people may share an address
 	LimitRefused            // by address, and only those who present no good token: a page is dozens of requests
 )
 
-// admit counts a request, under all of the limits or none, and refuses it when its caller made too many.
-// The answer says how many are left either way, of the limit that is the nearest.
+// admit counts a request toward all of the limits or none, and refuses it if one is exceeded. Either way, the response headers describe the
+// limit that is closest to running out.
 func (x *Exchange) admit(caller string, limits ...ratelimit.Limit) error {
 	if x.server.Limiter == nil || x.Operator {
 		return nil
@@ -102,8 +102,8 @@ func (x *Exchange) fromConsole() bool {
 	return err == nil && known && !session.Browser.IsZero()
 }
 
-// AdmitForm counts a form of a page under the limit that the API has for the same: LimitRegister or LimitMail. settle is told how
-// it ended, for one that was filled in wrongly does not count.
+// AdmitForm applies the matching API limit, LimitRegister or LimitMail, to a form on a hosted page. Call settle with the outcome, so that
+// validation errors don't count.
 func (x *Exchange) AdmitForm(kind limitKind) (settle func(error), err error) {
 	limiter := x.server.Limiter
 	if limiter == nil || x.Operator {

@@ -22,20 +22,18 @@ type List struct {
 	After           *Position // go on after this row; nil: by number
 }
 
-// Position is where a row stands in a list: by what the list is sorted, and the id where that is equal,
-// so that an order is never left to chance.
+// Position is a row's sort key. The ID breaks ties, so that the order is deterministic.
 type Position struct {
-	Value string // its bytes in order; see ByTime
+	Value string // compared bytewise; see ByTime
 	ID    iam.ID
 }
 
-// ByTime is the text by which times are in order.
+// ByTime encodes a time as a string that sorts chronologically.
 func ByTime(t iam.Time) string {
 	return string(binary.BigEndian.AppendUint64(nil, uint64(t)))
 }
 
-// List reads the query of a list that can be sorted by these fields. Without a wish it is by the
-// first of them, the latest at first.
+// List parses the query of a list that can be sorted by the given fields. The default is the first field, descending.
 func (x *Exchange) List(fields ...string) (List, error) {
 	q := List{Number: 1, PerPage: 20, Field: fields[0], Descending: true, Search: iam.Fold(x.Query("search"))}
 	for _, p := range []struct {
@@ -90,8 +88,7 @@ func (q List) compare(a, b Position) int {
 	return cmp.Or(cmp.Compare(a.Value, b.Value), bytes.Compare(a.ID[:], b.ID[:]))
 }
 
-// Paginate sorts a short list and takes the page out of it. A cursor goes on after its place even when the
-// row that stood there is gone meanwhile.
+// Paginate sorts a short list and returns the requested page. A cursor still works after its row is deleted.
 func Paginate[T any](rows []T, q List, placeOf func(T) Position) ([]T, api.Page) {
 	slices.SortFunc(rows, func(a, b T) int { return q.compare(placeOf(a), placeOf(b)) })
 	about := api.Page{Total: len(rows), Number: q.Number, PerPage: q.PerPage, Pages: (len(rows) + q.PerPage - 1) / q.PerPage}
@@ -114,8 +111,7 @@ func Paginate[T any](rows []T, q List, placeOf func(T) Position) ([]T, api.Page)
 // MaxCursor bounds a cursor's characters: an id and the longest name that a list is sorted by.
 const MaxCursor = 1024
 
-// Cursor is the place as text in which nobody is meant to read. It holds by what the list is sorted, for
-// in another order the same place is another one.
+// Cursor encodes the position as an opaque string. It includes the sort field, because a position is valid for only one order.
 func (p Position) Cursor(field string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(field + "\x00" + string(p.ID[:]) + p.Value))
 }

@@ -9,7 +9,7 @@ import (
 // A load test lifts the limits on API calls, refreshes, successful sign-ins and authorization requests. Those on guessing, on
 // registration and on messages stay.
 
-// loadTest returns the one whose pass the request has.
+// loadTest returns the load test that the request's pass belongs to.
 func (x *Exchange) loadTest() oauth.LoadTest {
 	if x.server.Limiter == nil {
 		return oauth.LoadTest{}

@@ -26,7 +26,7 @@ func withCertificates(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 
 func (x *Exchange) isMutual() bool { return x.HTTP.UserValue(mutualMark{}) != nil }
 
-// certificates are those that the client has shown, its own first. Nil: none, or it was not asked.
+// certificates returns the client's certificate chain, leaf first, or nil if it presented none.
 func (x *Exchange) certificates() []*x509.Certificate {
 	shown, _ := x.HTTP.UserValue(mutualMark{}).([]*x509.Certificate)
 	return shown

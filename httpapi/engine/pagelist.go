@@ -12,7 +12,7 @@ import (
 // pageStep is how many rows a list reads at a time.
 const pageStep = 500
 
-// ListUp is list for what is mostly looked up by its name: in rising order unless another is asked for.
+// ListUp is List with ascending order as the default, for resources that are usually looked up by name.
 func (x *Exchange) ListUp(fields ...string) (List, error) {
 	q, err := x.List(fields...)
 	if x.Query("sort") == "" {
@@ -26,9 +26,8 @@ func PlaceOf(q List, id iam.ID, values map[string]string) Position {
 	return Position{values[q.Field], id}
 }
 
-// PaginateTable takes a page out of a table that is walked for each request, as those of programs are, which
-// nobody has a million of. Of the rows that fit it keeps the places alone, and reads those that are shown
-// once more.
+// PaginateTable returns one page by scanning a whole table, so it suits small tables such as clients. It keeps only the positions of
+// matching rows, and then rereads the rows on the page.
 func PaginateTable[T any](q List, rows func(after iam.ID, most int) []T, row func(iam.ID) (T, bool), at func(T) Position, fits func(T) bool) ([]T, api.Page) {
 	var places []Position
 	for after := (iam.ID{}); ; {
@@ -53,7 +52,7 @@ func PaginateTable[T any](q List, rows func(after iam.ID, most int) []T, row fun
 	return out, about
 }
 
-// Each makes a list of what fn makes of each member. It is never nil, so that the answer has no null.
+// Each maps fn over a slice. The result is never nil, so that it is not encoded as null.
 func Each[From, To any](all []From, fn func(From) To) []To {
 	out := make([]To, 0, len(all))
 	for _, one := range all {
@@ -71,7 +70,7 @@ func (x *Exchange) OneOf(name string, values ...string) (string, error) {
 	return text, nil
 }
 
-// Key is a parameter of the path that names something by any characters: a slash in it comes as %2F.
+// Key returns a percent-decoded path parameter, for names that may contain any character, including a slash.
 func (x *Exchange) Key(name string) string {
 	raw := x.Param(name)
 	if text, err := url.PathUnescape(raw); err == nil {

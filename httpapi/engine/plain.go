@@ -60,7 +60,7 @@ func plainField(name []byte) int {
 	return fieldIgnored
 }
 
-// plainness is what reading the beginning of a text has shown.
+// plainness tells whether the bytes received so far are a plain request.
 type plainness uint8
 
 const (
@@ -74,7 +74,7 @@ func (h *plainHead) read(text []byte, routes []shortRoute) plainness {
 	*h = plainHead{}
 	line, rest, found := cutLine(text)
 	if found != plainWhole || !h.readTarget(line, routes) {
-		return notPlain // who sends less than a line at a time is in no hurry
+		return notPlain // a client that sends a partial line does not need the short path
 	}
 	for {
 		if line, rest, found = cutLine(rest); found != plainWhole {
@@ -110,7 +110,7 @@ func cutLine(text []byte) (line, rest []byte, _ plainness) {
 	return nil, nil, notPlain
 }
 
-// Printable counts the bytes from the blank to the tilde with which text begins. It takes many at a time, because a token has hundreds.
+// Printable returns the length of text's printable ASCII prefix. It checks many bytes at once, because tokens are long.
 func Printable(text []byte) (n int) {
 	for ; n+32 <= len(text); n += 32 {
 		if b := (*[32]byte)(text[n:]); unprintable(b[:8])|unprintable(b[8:16])|unprintable(b[16:24])|unprintable(b[24:]) != 0 {

@@ -14,7 +14,7 @@ const (
 	paramAssertionType = "client_assertion_type"
 )
 
-// assertion is what a client presents that signs. The parameter client_id may be left out.
+// assertion adds a signed client assertion to the presented credentials. The parameter client_id is optional.
 func (x *Exchange) assertion(presented oauth.ClientAuth, text string) (oauth.ClientAuth, error) {
 	if string(x.Form.Get(paramAssertionType)) != oauth.AssertionType || text == "" {
 		return presented, iam.Errorf(iam.InvalidRequest, "A client_assertion needs the client_assertion_type %s.", oauth.AssertionType)
@@ -44,8 +44,8 @@ func (x *Exchange) Possession() (p oauth.Possession, err error) {
 	return p, iam.Errorf(iam.InvalidProof, "The request has more than one DPoP header.")
 }
 
-// checkKey refuses a token that is bound to a key, if the caller does not prove to have the key (RFC 9449 §7.1). A token that is
-// not bound must not come as one that is, or its thief could add a proof of their own.
+// checkKey requires proof of possession for a key-bound token (RFC 9449 §7.1). It refuses an unbound token sent with the DPoP scheme,
+// because a thief could attach their own proof.
 func (x *Exchange) checkKey(scheme, token []byte, thumbprint string) error {
 	switch {
 	case !bytes.EqualFold(scheme, dpop):

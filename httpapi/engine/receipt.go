@@ -10,8 +10,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// withReceipt adds to an answer where it is so what it says. It is added here, for all answers alike: what
-// took something away need not know that anybody wants to be told.
+// withReceipt adds the field "effective", which says on how many nodes a revocation is in force. It is added centrally so that code that
+// revokes access need not know about receipts.
 func withReceipt(answer []byte, r *api.Effective) []byte {
 	if r == nil {
 		return answer
@@ -27,7 +27,7 @@ func withReceipt(answer []byte, r *api.Effective) []byte {
 	return append(rest, '}')
 }
 
-// receipt is nil if the request has taken nothing away since that log entry. Only administrators are told of sites.
+// receipt returns nil if the request revoked nothing. Only administrators see the sites that lack the changes after log index before.
 func (x *Exchange) receipt(before uint64) *api.Effective {
 	r := x.receipts.Receipt()
 	if r == nil {

@@ -111,7 +111,7 @@ func (x *Exchange) notes(refusal *iam.Error) iam.AuditNotes {
 	return n
 }
 
-// failed tells whether the log must have the request although its route is a quiet one: somebody may come with its id.
+// failed tells whether to log the request even on a LogDebug route, because somebody may look up its ID.
 func (x *Exchange) failed() bool {
 	return x.diagnosis != nil && (x.diagnosis.Failure != nil || x.diagnosis.Recorded)
 }
@@ -131,8 +131,7 @@ func (x *Exchange) logDiagnosis(line *slog.Record) {
 	}
 }
 
-// knownClient is the name that a client gave itself if there is such a client. Any other may be a secret
-// in the wrong place, which the log must not keep.
+// knownClient returns the presented client ID only if that client exists. An unknown ID may be a misplaced secret, so it is not logged.
 func (s *Server) knownClient(presented string) string {
 	if _, known := s.View.Client(presented); !known {
 		return ""

@@ -26,7 +26,7 @@ type Route struct {
 	Short func(*Plain) bool
 
 	Auth        authKind
-	AnyAudience bool // takes tokens that were made for others too: it is about the token's own life
+	AnyAudience bool // also accepts tokens for other audiences, because the route is about the token itself
 	FormToken   bool // takes the token as the parameter access_token of a form as well (RFC 6750 §2.2)
 	// AfterDeadline also takes the token that a fed administrator gets after the site's feed has expired.
 	AfterDeadline bool
@@ -46,30 +46,30 @@ type Route struct {
 	Timeout     time.Duration // how long a request may take; 0: RequestTimeout
 	Created     bool          // success is 201
 	NoStore     bool          // the answer must not be kept by any cache
-	Idempotent  bool          // an Idempotency-Key is honoured; see idempotencyID for why not everywhere
+	Idempotent  bool          // honors Idempotency-Key; idempotencyID explains why some routes don't
 	Standard    bool          // a standard OAuth endpoint, with the errors of RFC 6749 §5.2
 	BeforeReady bool          // answered even before this node has caught up with the cluster
-	Alone       bool          // answered by what this node knows where it can reach no leader
+	Alone       bool          // answered from local state if no leader is reachable
 	NoLease     bool          // nothing in the answer can be revoked, so no lease is needed
 	AnyClock    bool          // it only takes access away, so it is answered even if the node's clock is wrong
-	AllowStale  bool          // it is about others, and a caller may bear to hear what was true a while ago
-	Revokes     bool          // it may take something away, and its answer says where that is so; see receipt.go
+	AllowStale  bool          // the caller asks about others, and may accept stale data
+	Revokes     bool          // may revoke access, so the response has a receipt; see receipt.go
 	AnyOrigin   bool          // scripts of every origin may call it, without cookies
 	SameOrigin  bool          // no script of another origin may read it, whatever origins are allowed
-	Held        bool          // it waits for news, so its requests count neither as slow nor as in progress
+	Held        bool          // long polling: excluded from the duration and in-flight metrics
 	LogDebug    bool          // too many and too alike for a log line each, unless the log is set to debug
 
 	// ReadOnly are members of the answer that a PUT ignores, so that it accepts what GET returned.
 	ReadOnly []string
 
-	// Refuse answers what is refused, where browsers open the route: on a page. No script of another origin may read such
-	// a route. Nil: refusals are JSON.
+	// Refuse renders errors as a page, for routes that browsers open. Scripts of other origins may not read such a route. If Refuse is nil,
+	// errors are JSON.
 	Refuse func(*Exchange, error)
 
 	Doc Doc // what the OpenAPI document says beyond all that
 }
 
-// Group is what several routes have in common: the beginning of their paths, and what holds where a route says nothing else.
+// Group holds the path prefix and defaults that several routes share.
 type Group struct {
 	Path      string
 	Auth      authKind
@@ -78,7 +78,7 @@ type Group struct {
 	NoStore   bool
 }
 
-// Of gives the routes what the group has, where they say nothing themselves.
+// Of applies the group's prefix and defaults to the routes.
 func (g Group) Of(rows []Route) []Route {
 	for i := range rows {
 		rt := &rows[i]
@@ -95,7 +95,7 @@ func (g Group) Of(rows []Route) []Route {
 // AdmitsHelpDesk tells whether the scope support:users is accepted in place of the route's Permission.
 func (rt *Route) AdmitsHelpDesk() bool { return rt.helpDesk }
 
-// methods are those that the route takes: whatever can be read can be asked for without its body.
+// methods returns the route's methods. Every GET route also accepts HEAD.
 func (rt *Route) methods() []string {
 	if rt.Method == fasthttp.MethodGet {
 		return []string{fasthttp.MethodGet, fasthttp.MethodHead}

@@ -29,7 +29,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Config is what every request needs. All of it is needed unless it says otherwise.
+// Config holds the server's dependencies and settings. Fields are required unless noted.
 type Config struct {
 	State   *state.State
 	OAuth   *oauth.Service
@@ -40,7 +40,7 @@ type Config struct {
 	Audit   *audit.Log           // nil: refusals are not recorded
 	Limiter *quorum.Limiter      // nil: no limits
 	Limits  func() ratelimit.Set // in force
-	// TrustedProxies may say for which address they ask. Nobody else may.
+	// TrustedProxies are the only peers whose forwarding headers are used.
 	TrustedProxies []netip.Prefix
 	// AllowedOrigins are the origins of web pages that may call the API, as browsers write them. None:
 	// no page of another origin may.
@@ -50,7 +50,7 @@ type Config struct {
 	Now          func() iam.Time // the time to go by
 	// Leased is Cluster.Read without waiting: false unless this node holds a lease now. Nil: there is no short path, see short.go.
 	Leased func() (lease.Reading, bool)
-	// PendingSites returns the sites at which what was taken away after a log entry does not hold yet. Nil: there are none.
+	// PendingSites returns the sites that have not yet applied the revocations after a log index. Nil: there are no sites.
 	PendingSites func(after uint64) *api.PendingSites
 	// Connections bounds those of the public API; see Bound.
 	Connections Connections
@@ -134,7 +134,7 @@ func New(c Config, routes []Route) *Server {
 // network in between says (RFC 6797). It has no includeSubDomains, which would cut off other hosts of a site that have no TLS.
 var strictTransport = []byte("max-age=31536000")
 
-// secured adds what answers over TLS have more than others.
+// secured adds the HSTS header to responses over TLS.
 func secured(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(ctx *fasthttp.RequestCtx) {
 		h(ctx)
@@ -144,7 +144,7 @@ func secured(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	}
 }
 
-// oneSlashLess lets a path with a slash at its end be the path without it.
+// oneSlashLess removes one trailing slash from the path.
 func oneSlashLess(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(ctx *fasthttp.RequestCtx) {
 		uri := ctx.URI()
@@ -155,8 +155,8 @@ func oneSlashLess(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	}
 }
 
-// router knows every route. Its own corrections are off: a redirected POST loses its body, and an
-// answer without our headers is not ours.
+// router registers all routes. The library's automatic redirects and responses are off: a redirected POST loses its body, and those
+// responses would lack our headers.
 func (s *Server) router(table []Route) *router.Router {
 	r := router.New()
 	r.RedirectTrailingSlash, r.RedirectFixedPath = false, false
@@ -194,8 +194,8 @@ func (s *Server) router(table []Route) *router.Router {
 	return r
 }
 
-// registrable is the table in an order that the router takes. It panics when a path comes after one that goes on with
-// a wildcard, so the shorter one has to be first; the order of a map would show that at some starts alone.
+// registrable sorts the routes by path. The router panics if a path is registered after one that extends it with a wildcard. With map order,
+// that would happen only on some starts.
 func registrable(table []Route) []Route {
 	slices.SortStableFunc(table, func(a, b Route) int { return strings.Compare(a.Path, b.Path) })
 	return table
@@ -240,12 +240,11 @@ func (s *Server) ServeOperator(l net.Listener) error { return s.operator.Serve(s
 // would ask them for one.
 func (s *Server) ServeMutual(l net.Listener) error { return s.mutual.Serve(l) }
 
-// Leave has the node say that it is not ready any more, and lets every connection end with its next answer. It goes
-// on answering, until Shutdown: whoever spreads requests over the nodes has time to notice.
+// Leave marks the node as not ready, and closes each connection after its next response. The node keeps serving until Shutdown, so that load
+// balancers have time to notice.
 func (s *Server) Leave() { s.leaving.Store(true) }
 
-// letGo ends a connection of a node that stops with the answer that it waits for: its client opens the next one
-// elsewhere, and none is cut with a request on its way.
+// letGo closes connections after their response while the node is stopping, so that clients reconnect elsewhere without losing a request.
 func (s *Server) letGo(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(ctx *fasthttp.RequestCtx) {
 		// A first request may arrive just as Shutdown ends. The node's data is no longer kept current by then.

@@ -17,9 +17,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 )
 
-// The short path answers the requests that come by the ten thousand, if they are plain and all that they need is in memory. It never
-// refuses, waits, verifies a signature or logs: wherever the general path might, it leaves the whole request to that, and has changed
-// nothing. TestShortPathAgrees holds the two to the same answers.
+// The short path serves high-volume requests that are plain (see plain.go) and can be answered from memory. It never refuses, waits,
+// verifies a signature or logs. If any of that may be needed, it hands the request to the general path without side effects.
+// TestShortPathAgrees checks that both paths give the same responses.
 
 // Plain is a request on the short path, and the room for its answer. Nothing may keep any of it beyond the request.
 type Plain struct {
@@ -172,7 +172,7 @@ func (c *shortConn) recognize(basic []byte, now iam.Time) *iam.Client {
 	if !known {
 		return nil
 	}
-	var from netip.Addr // behind a proxy it is nowhere, so the general path reads the headers
+	var from netip.Addr // left invalid behind a proxy, so that the general path reads the headers
 	if len(client.AllowedIPs) > 0 {
 		if tcp, ok := c.RemoteAddr().(*net.TCPAddr); ok && !c.server.trusts(tcp.AddrPort().Addr().Unmap()) {
 			from = tcp.AddrPort().Addr()

@@ -11,7 +11,7 @@ import (
 // address. There are 20^12 codes.
 var shortCodes = ratelimit.Limit{Name: "invitation_code", Count: 20, Per: 10 * time.Minute}
 
-// AdmitShortCode counts the short code of an invitation that somebody typed. settle is told how it ended: only wrong ones count.
+// AdmitShortCode rate-limits the entry of an invitation's short code. Call settle with the outcome, so that only wrong codes count.
 func (x *Exchange) AdmitShortCode() (settle func(error), err error) {
 	limiter := x.server.Limiter
 	if limiter == nil || x.Operator {

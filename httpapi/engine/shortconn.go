@@ -39,9 +39,9 @@ type shortTLSConn struct {
 	handshaker
 }
 
-// shortConn answers requests while fasthttp waits for the next one, and returns the first one that it cannot answer, untouched, as what
-// was read. So fasthttp still owns the connection: it does the handshake, reads the first request and ends the connection. All fields
-// belong to the goroutine that reads.
+// shortConn serves requests inside Read while fasthttp waits for the next one. Read returns the bytes of the first request that it can't
+// serve. fasthttp still owns the connection: it does the handshake, reads the first request and closes the connection. Only the reading
+// goroutine may use the fields.
 type shortConn struct {
 	net.Conn
 	server *Server
@@ -103,7 +103,7 @@ func (c *shortConn) Read(buffer []byte) (int, error) {
 	}
 }
 
-// readRest keeps an error to itself: fasthttp meets it again, unless it was the deadline.
+// readRest reads the rest of a partial request. It drops errors, because fasthttp's next read hits them again, except for the timeout.
 func (c *shortConn) readRest(head *plainHead, buffer []byte, have int) (int, plainness) {
 	c.armed = time.Time{}
 	err := c.SetReadDeadline(time.Now().Add(restWithin))

@@ -9,8 +9,8 @@ import (
 // VerifyPath is where proxies ask whether a request may pass.
 const VerifyPath = BasePath + "/auth/verify"
 
-// asGet serves proxies such as Envoy, which ask by the method and path of the request that they wonder about, behind
-// a prefix. Neither means anything here, but that whoever sends HEAD takes the bytes of a body for the next answer.
+// asGet supports proxies such as Envoy, which use the original request's method and append its path to VerifyPath. Both are ignored, except
+// that HEAD is kept: its sender would mistake a body for the next response.
 func asGet(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(ctx *fasthttp.RequestCtx) {
 		uri := ctx.URI()

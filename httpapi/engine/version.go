@@ -9,10 +9,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// Version tells which version of a single resource the answer holds, for writes that are to fail when
-// somebody else was faster (RFC 9110 §8.8.3). It changes with what is written through the API, and not
-// with every login: nobody's write should fail because of that. So it is not for If-None-Match, by which
-// a reader would miss the last login.
+// Version sets the resource's ETag, for conditional writes (RFC 9110 §8.8.3). API writes change the version. Logins don't, so that they
+// can't make a write fail. The ETag is therefore unsuitable for If-None-Match, which would miss the last login.
 func (x *Exchange) Version(id iam.ID, changed uint64) {
 	x.HTTP.Response.Header.Set(fasthttp.HeaderETag, ETag(id, changed))
 }
@@ -27,9 +25,8 @@ func (x *Exchange) Conditional() bool {
 	return len(x.HTTP.Request.Header.Peek(fasthttp.HeaderIfMatch)) > 0
 }
 
-// IfMatch is the version of the resource that the caller has seen and wants to change, for the If of a
-// command; 0 where the header is missing or "*" (RFC 9110 §13.1.1). What names no version of this
-// resource cannot match. Weak tags never do, for they promise too little.
+// IfMatch returns the version in the If-Match header, for a command's If field. It is 0 if the header is missing or "*" (RFC 9110 §13.1.1).
+// Tags of other resources never match. Neither do weak tags, which don't identify an exact version.
 func (x *Exchange) IfMatch(id iam.ID) (uint64, error) {
 	header := strings.TrimSpace(string(x.HTTP.Request.Header.Peek(fasthttp.HeaderIfMatch)))
 	if header == "" || header == "*" {

@@ -12,7 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 )
 
-// Watch is what an answer that goes on for long needs to know of its caller after the request itself has ended.
+// Watch lets a streaming response recheck its caller's token after the handler has returned.
 type Watch struct {
 	server   *Server
 	token    []byte // empty for the operator, who needs none
@@ -40,7 +40,7 @@ func (w *Watch) Caller() (oauth.Caller, error) {
 	return oauth.Caller{Claims: claims}, err
 }
 
-// CheckOrigin refuses a WebSocket that a page of a foreign origin opens: browsers ask nobody before they do (RFC 6455 §10.2).
+// CheckOrigin refuses a WebSocket from an origin that is not allowed. Browsers send no preflight for WebSockets (RFC 6455 §10.2).
 func (x *Exchange) CheckOrigin() error {
 	origin := string(x.HTTP.Request.Header.Peek(fasthttp.HeaderOrigin))
 	if origin == "" || x.server.originAllowed(origin) {

@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// MaxTries bounds how often a change is made anew because somebody else was faster.
+// MaxTries limits the attempts at a change that conflicts with concurrent writes.
 const MaxTries = 10
 
 // Contended is the refusal after MaxTries.
@@ -26,12 +26,12 @@ type Row interface {
 	Revision() (iam.ID, uint64)
 }
 
-// Edit changes one row and never undoes what somebody else changes meanwhile: change makes a command for the version
-// that find returned, and for no other. seen returns the version that the caller has seen, and 0 if any will do. A
-// caller who named a version is refused if there is another; for all others the change is made to the newest.
+// Edit updates one row with optimistic locking. change must build a command that applies only to the version that find returned. seen
+// returns the version that the caller expects, or 0 for any. On a conflict, Edit fails if the caller named a version, and otherwise retries
+// with the newest.
 //
-// This node may be behind the one where the caller read the row, or made what the change refers to. So it catches up
-// before it refuses, and before it accepts that there is nothing to do, which change says with a nil command.
+// This node may lag behind the node that the caller used before. So Edit catches up before it refuses, and before it accepts a nil command,
+// which means that there is nothing to do.
 func Edit[R Row](ctx context.Context, s *State, origin fsm.Origin, find func() (R, error), seen func(iam.ID) (uint64, error), change func(R) (fsm.Command, error)) (fsm.Result, error) {
 	for try := range MaxTries {
 		if try > 0 {
@@ -50,7 +50,7 @@ func Edit[R Row](ctx context.Context, s *State, origin fsm.Origin, find func() (
 		if iam.CodeOf(err) != iam.PreconditionFailed || named {
 			return res, err
 		}
-		origin.RequestID = iam.ID{} // the refusal is the outcome of the first one
+		origin.RequestID = iam.ID{} // reusing the ID would replay the refusal
 	}
 	return fsm.Result{}, Contended()
 }

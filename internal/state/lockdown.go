@@ -8,8 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// FinishLockDown repeats the lock-down of a user or a client that has succeeded with the given result, until all that it has made for
-// others has ended. One command ends only a few hundred credentials. It returns the last log index.
+// FinishLockDown repeats a successful lock-down of a user or client until all credentials that it created for others are revoked. One
+// command revokes only a few hundred. It returns the last log index.
 func (s *State) FinishLockDown(ctx context.Context, o fsm.Origin, maker iam.ID, cmd fsm.Command, first fsm.Result) (uint64, error) {
 	o.RequestID = iam.ID{} // or the first outcome would be repeated
 	for last := first; ; {

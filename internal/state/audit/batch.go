@@ -24,11 +24,11 @@ type batch struct {
 	alike   map[alike]int // where in rows
 	rows    []iam.AuditEntry
 	of      map[string]int    // rows by address
-	dropped map[string]uint64 // by the addresses that have all the rows they may
+	dropped map[string]uint64 // counts per address that has reached maxOfOne
 	lost    uint64            // from all others
 }
 
-// alike is what refusals have in common that are recorded as one.
+// alike is the key by which similar refusals are merged into one entry.
 type alike struct {
 	kind, actor, target, reason, ip string
 	notes                           iam.AuditNotes
@@ -60,7 +60,7 @@ func (b *batch) add(e iam.AuditEntry) {
 	}
 }
 
-// addressOf is whom the limits take an address for.
+// addressOf returns the rate limit key of an IP address.
 func addressOf(ip string) string {
 	addr, err := netip.ParseAddr(ip)
 	if err != nil {
@@ -71,7 +71,7 @@ func addressOf(ip string) string {
 
 func (b *batch) crowded() bool { return len(b.dropped) > 0 || b.lost > 0 }
 
-// entries are the rows, and what there is to say of those that are missing.
+// entries returns the rows, plus entries that count the dropped refusals.
 func (b *batch) entries(now iam.Time) []iam.AuditEntry {
 	rows := b.rows
 	told := func(address string, n uint64) {

@@ -21,7 +21,7 @@ const (
 const (
 	// secondFactorPatience is how long a sign-in can wait for the second factor.
 	secondFactorPatience = 20 * time.Minute
-	// maxLookAhead bounds the entries after such a stop among which the end of the sign-in is looked for.
+	// maxLookAhead is how many later entries are searched for the end of a paused sign-in.
 	maxLookAhead = 2000
 )
 
@@ -52,7 +52,7 @@ func awaitsStep(e iam.AuditEntry) bool {
 type viewer struct {
 	View
 	state  *store.Reader
-	looked int // ahead, which maxScan bounds as well
+	looked int // entries read ahead, limited by maxScan
 }
 
 func (v *viewer) shows(e iam.AuditEntry) bool {

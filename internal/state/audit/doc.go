@@ -1,9 +1,8 @@
 // Package audit records what changes no state, such as a failed login, and reads the audit log.
 //
-// Changes are audited by the state machine itself, in the same transaction. A refusal has no transaction:
-// it is kept in memory for a moment together with others and goes through the log as a batch. Whoever can
-// make a node refuse things must not thereby fill the disks of all nodes, so a batch is bounded, what is
-// alike is counted instead of repeated, and what does not fit is told by its number.
+// The state machine audits changes itself, in the same transaction. Refusals have no transaction, so they are buffered briefly and
+// replicated in batches. To keep an attacker from filling every node's disk, batches are bounded, similar refusals are merged, and those
+// that don't fit are only counted.
 //
-// What may be refused is decided elsewhere, and so is what an entry says in HTTP.
+// Other packages decide what to refuse and how to serve entries over HTTP.
 package audit

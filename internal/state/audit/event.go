@@ -8,8 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Events are entries of the audit log, with the names that go with ids today. The log itself has none: people may be
-// forgotten, and it can't be changed.
+// Events converts audit entries and adds the current name for each ID. The log stores no names, because it is immutable and users have a
+// right to be forgotten.
 func Events(r *store.Reader, entries []iam.AuditEntry) []api.AuditEvent {
 	names := map[string]string{}
 	named := func(ref string) string {
@@ -55,9 +55,8 @@ func Event(e iam.AuditEntry) api.AuditEvent {
 	return out
 }
 
-// nameOf is the name of the client, person, role, scope, identity provider, webhook or site that an entry names so, or of the person
-// whose session it is; "" if there is none. People and applications can call themselves anything, such as The operator, so what counts is the
-// name that nobody else can have.
+// nameOf returns the name of the resource that ref identifies, or "". For a session it returns the user's name. Users and clients get their
+// unique names, because they can choose any display name, such as "The operator".
 func nameOf(r *store.Reader, ref string) string {
 	if client, ok := r.ClientByClientID(iam.ActorClientID(ref)); ok {
 		return client.ClientID

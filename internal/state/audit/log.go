@@ -14,10 +14,9 @@ import (
 )
 
 const (
-	// Every is how long refusals wait for others.
+	// Every is the default time for which refusals are collected into a batch.
 	Every = 2 * time.Second
-	// slowest is how much longer they wait while batches are crowded, so that whoever floods a node adds
-	// less than one entry a second to the log.
+	// slowest is the maximum factor by which that time grows while batches overflow, so that a flood adds less than one entry a second.
 	slowest = 64
 	// flushTimeout bounds one try to record a batch.
 	flushTimeout = 5 * time.Second
@@ -45,7 +44,7 @@ type Log struct {
 
 	sending wait.Lock // held while a batch is proposed
 	unsent  []iam.AuditEntry
-	request iam.ID // of unsent: if the first try took effect after all, the second does not
+	request iam.ID // request ID of unsent, so that a retry can't record it twice
 }
 
 // New returns a Log that records until Close.
@@ -92,7 +91,7 @@ func (l *Log) Refused(e iam.AuditEntry) {
 	}
 }
 
-// run records what waits, a moment after it came. A node that refuses nothing does nothing.
+// run flushes pending refusals after a short delay. It sleeps while there are none.
 func (l *Log) run() {
 	defer close(l.done)
 	pause := l.Every
@@ -128,7 +127,7 @@ func (l *Log) nextPause(last time.Duration, crowded bool, err error) time.Durati
 	return l.Every
 }
 
-// Flush records what waits, now.
+// Flush records the pending refusals immediately.
 func (l *Log) Flush(ctx context.Context) error {
 	_, err := l.flush(ctx)
 	return err
@@ -162,7 +161,7 @@ func (l *Log) flush(ctx context.Context) (crowded bool, err error) {
 	return taken.crowded(), nil
 }
 
-// send proposes unsent. What is refused for good would be refused again: it is given up and counted.
+// send proposes unsent. After a permanent error, it drops the entries and counts them as lost.
 func (l *Log) send(ctx context.Context) error {
 	if len(l.unsent) == 0 {
 		return nil
@@ -190,7 +189,7 @@ func (l *Log) again() {
 	}
 }
 
-// Close records what waits, as long as ctx allows, and ends the Log.
+// Close stops the Log, and flushes pending refusals within ctx's deadline.
 func (l *Log) Close(ctx context.Context) error {
 	l.end()
 	<-l.done

@@ -13,7 +13,7 @@ import (
 // no index of the log: it would be written with every login, and read by an administrator now and then.
 const maxScan = 20_000
 
-// Query is what is looked for. Zero fields ask for nothing in particular.
+// Query is a search of the audit log. Filters with a zero value match everything.
 type Query struct {
 	From, To iam.Time // inclusive and exclusive
 	Types    []string // any of them; exact, or the beginning of types before a star, such as user.*
@@ -26,17 +26,17 @@ type Query struct {
 	Request           string   // the id of a request
 	View              View     // what is found by its request id is shown in every view
 	Search            string   // part of any text of an entry, in any letter case
-	Named             []string // with Search: actors and targets that it stands for as well, sorted
+	Named             []string // sorted IDs of actors and targets that also match Search
 
 	Oldest bool   // the oldest first
-	After  uint64 // go on behind that sequence number
-	Skip   int    // so many of those that are found
+	After  uint64 // continue after this sequence number
+	Skip   int    // number of matches to skip
 	Most   int
 	// Uncounted spares the search for Found.Total, which is then meaningless.
 	Uncounted bool
 }
 
-// Found is what a search came to.
+// Found is the result of a search.
 type Found struct {
 	Entries []iam.AuditEntry
 	// Total is how many entries fit the query; where Partial is set, of those that were looked at.
@@ -51,7 +51,7 @@ func (q *Query) narrow() bool {
 		q.Client != "" || q.Request != "" || q.View != ""
 }
 
-// filter returns what tells, during one walk, whether an entry is found.
+// filter returns the query's predicate, which is valid for one walk.
 func (q *Query) filter(r *store.Reader) func(iam.AuditEntry) bool {
 	view, earlier := viewer{View: q.View, state: r}, singleSignOns{state: r}
 	return func(e iam.AuditEntry) bool {
@@ -98,8 +98,7 @@ func (q *Query) isNamed(ref string) bool {
 	return is
 }
 
-// IsOfType tells whether an entry has one of the types, each of which is exact or the beginning of types before a star. Without any
-// types it has.
+// IsOfType tells whether an entry matches one of the types, each an exact name or a prefix followed by "*". An empty list matches all.
 func IsOfType(e iam.AuditEntry, types []string) bool {
 	return len(types) == 0 || slices.ContainsFunc(types, func(wanted string) bool {
 		prefix, isPrefix := strings.CutSuffix(wanted, "*")
@@ -158,8 +157,8 @@ func find(s *store.Store, q Query) (Found, error) {
 	return found, err
 }
 
-// span is the part of the log outside of which nothing fits the times of the query. Entries are in the
-// order in which they were recorded, and lie at most iam.AuditLate before that, see there.
+// span returns the sequence numbers that can match the query's time range. Entries are ordered by when they were recorded, and their
+// timestamps are at most iam.AuditLate earlier.
 func (q *Query) span(r *store.Reader) (first, last uint64) {
 	first, last = r.AuditRange()
 	if last == 0 {
@@ -200,8 +199,7 @@ func (q *Query) count(r *store.Reader, first, last uint64) (n int, partial bool)
 	return n, partial
 }
 
-// collect takes the entries that are to be shown, and looks for one more: only if there is one does the
-// list go on.
+// collect gathers one page of entries, and looks for one more match to learn whether there is a next page.
 func (q *Query) collect(r *store.Reader, first, last uint64, found *Found) {
 	skip, looked, seen := q.Skip, 0, uint64(0)
 	after, fits := q.After, q.filter(r)
@@ -253,9 +251,8 @@ func (q *Query) walk(r *store.Reader, first, last, after uint64, fn func(iam.Aud
 	})
 }
 
-// Span returns up to most entries after that sequence number, the oldest first, that lie between the two
-// times, and where to go on; 0 at the end. Whoever writes them to a slow reader must ask again for each
-// part: a transaction that stays open keeps the file from using its space again.
+// Span scans up to q.Most entries after q.After, oldest first. It returns the matches and where to continue, or 0 at the end. Call it once
+// per chunk when writing to a slow reader, because a long transaction keeps the database from reusing free space.
 func (l *Log) Span(q Query) (entries []iam.AuditEntry, next uint64, err error) {
 	q.Oldest, q.Search = true, iam.Fold(q.Search)
 	err = l.Store.View(func(r *store.Reader) error {

@@ -11,11 +11,11 @@ const (
 	// signInPatience is how long after a sign-in for an application its sessions are still part of that sign-in. It may open one
 	// for each of its hosts.
 	signInPatience = 5 * time.Minute
-	// maxLookBack bounds the entries among which that sign-in is looked for, and minLookBack does once a search has used up maxScan.
+	// maxLookBack is how many earlier entries are searched for that sign-in. minLookBack applies once a search has used up maxScan.
 	maxLookBack, minLookBack = 500, 20
 )
 
-// singleSignOns finds them during one walk through the log.
+// singleSignOns detects single sign-ons during one walk through the log.
 type singleSignOns struct {
 	state      *store.Reader
 	lookedBack int

@@ -31,7 +31,7 @@ type Hub struct {
 
 // Follower is one reader.
 type Follower struct {
-	// Entries are what it is to hear of, in order. It is closed when the reader is too slow, and when the node stops.
+	// Entries delivers the entries in order. It is closed when the reader is too slow, or the node stops.
 	Entries chan iam.AuditEntry
 
 	hub    *Hub

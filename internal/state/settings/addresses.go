@@ -9,7 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// publicURL takes where the cluster is, to which paths are then added.
+// publicURL sets the cluster's base URL, without a trailing slash so that paths can be appended.
 func publicURL(s *iam.Settings, v string) error {
 	s.URL = strings.TrimSuffix(v, "/")
 	return refuse(s.URL != "" && !isBaseURL(s.URL))
@@ -37,7 +37,8 @@ func internalURLs() Setting {
 // basePathForm needs no escapes in a URL, a cookie or a page, and has no segment that begins with a dot.
 var basePathForm = regexp.MustCompile(`^(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
 
-// ownRoots begin the paths of routes. Under one of them, nobody could tell whether a proxy has removed it from a request.
+// ownRoots are the first segments of Keystone's routes. If the public path began with one, we could not tell whether a proxy had stripped
+// it.
 var ownRoots = []string{
 	"account", "api", "consent", "console", "device", "docs", "forgot-password", "health", "login", "logout", "metrics", "oauth2",
 	"openapi.json", "redoc", "register", "reset-password", "saml", "scim", "session", "setup", "ssf", "ui", "verify-email",

@@ -19,7 +19,7 @@ func clientSettings() []Setting {
 			Want: "off, token or open",
 			set: func(s *iam.Settings, v string) error {
 				if s.ClientRules.Clients = iam.ClientRegistration(v); v == string(iam.ClientRegistrationOff) {
-					s.ClientRules.Clients = "" // as in clusters that never heard of it
+					s.ClientRules.Clients = "" // as in clusters that predate this setting
 				}
 				return refuse(!slices.Contains(iam.ClientRegistrations, iam.ClientRegistration(v)))
 			},
@@ -89,7 +89,7 @@ func clientSettings() []Setting {
 	}
 }
 
-// ofRegistered is the row of a list of what applications may ask for that registered themselves.
+// ofRegistered builds a list setting that limits what self-registered applications may request.
 func ofRegistered(name, doc, want string, of func(*iam.RegistrationRules) *string) Setting {
 	return Setting{
 		Name: name, Doc: doc, Want: want, List: true,

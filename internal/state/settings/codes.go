@@ -38,7 +38,7 @@ func codeSettings() []Setting {
 			set: func(s *iam.Settings, v string) error {
 				n, err := strconv.ParseInt(v, 10, 64)
 				if s.SMS.PerHour = n; n == iam.DefaultSMSPerHour {
-					s.SMS.PerHour = 0 // as in clusters that never heard of it
+					s.SMS.PerHour = 0 // as in clusters that predate this setting
 				}
 				return errors.Join(err, refuse(n < 1 || n > 100_000))
 			},

@@ -20,7 +20,7 @@ func signInTime(s Setting, field func(*iam.SignInTimes) *int64, usual, unit time
 		case n == 0:
 			seconds = -1
 		case n == std:
-			seconds = 0 // as in clusters that never heard of another time
+			seconds = 0 // as in clusters that predate this setting
 		}
 		*field(&to.SignIn) = seconds
 		return errors.Join(err, refuse(n < least || n > most))

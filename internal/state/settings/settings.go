@@ -53,8 +53,7 @@ func Defaults() iam.Settings {
 	return s
 }
 
-// Settle fills in what follows from other settings: tokens come from where the cluster is reached, unless an issuer
-// is named.
+// Settle fills in derived settings: the issuer defaults to the public URL, or else to PlainIssuer.
 func Settle(s *iam.Settings) {
 	if s.Issuer == "" {
 		s.Issuer = s.URL
@@ -98,7 +97,7 @@ func Change(was iam.Settings, values map[string]*string) (now iam.Settings, chan
 			continue
 		case value == nil:
 			value = &row.Default
-		case row.Name != issuerName: // which others compare as it is
+		case row.Name != issuerName: // services compare the issuer exactly
 			value = new(typed.Line(*value))
 		}
 		if err := row.set(&now, *value); err != nil {

@@ -90,7 +90,7 @@ var table = append([]Setting{
 		Want: "optional or required",
 		set: func(s *iam.Settings, v string) error {
 			if s.SecondFactor = iam.SecondFactorPolicy(v); s.SecondFactor == iam.PolicyOptional {
-				s.SecondFactor = "" // as in clusters that never heard of it
+				s.SecondFactor = "" // as in clusters that predate this setting
 			}
 			return refuse(v != string(iam.PolicyOptional) && v != string(iam.PolicyRequired))
 		},
@@ -184,13 +184,11 @@ const issuerName = "JWT_ISSUER"
 // PlainIssuer is the issuer where neither it nor the public URL is set.
 const PlainIssuer = "keystone-auth"
 
-// issuerForm keeps out what a file with a line break at its end, or a misplaced quotation mark, brings
-// along: it would be in every token, and services that compare it by eye would never find out. The
-// last of the characters is what stands for bytes that are not UTF-8.
+// issuerForm rejects invisible characters, such as those left by a file's trailing newline or a misplaced quote. They would end up in every
+// token and be hard to spot. U+FFFD matches invalid UTF-8.
 var issuerForm = regexp.MustCompile(`^[^\pC\pZ\x{FFFD}]+$`)
 
-// issuer counts the length apart from the form: as {1,255} in there it would keep 255 copies of the tables
-// of Unicode, 5 MB, in the memory of every process for as long as it lives.
+// issuer checks the length separately, because {1,255} in the regexp would keep 255 copies of the Unicode tables (5 MB) in memory.
 func issuer(s *iam.Settings, v string) error {
 	s.Issuer = v
 	return refuse(utf8.RuneCountInString(v) > 255 || len(v) > 1020 || !issuerForm.MatchString(v))

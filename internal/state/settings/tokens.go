@@ -10,7 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// tokenFormat is how tokens say that they are access tokens.
+// tokenFormat is the setting for the typ header of access tokens.
 func tokenFormat() Setting {
 	return Setting{
 		Name: "KEYSTONE_TOKEN_FORMAT", Default: iam.FormatAccessToken,
@@ -18,7 +18,7 @@ func tokenFormat() Setting {
 		Want: "one of " + strings.Join(iam.TokenFormats, ", "),
 		set: func(s *iam.Settings, v string) error {
 			s.TokenFormat = v
-			if v == iam.FormatAccessToken { // as in clusters that never heard of another one
+			if v == iam.FormatAccessToken { // as in clusters that predate this setting
 				s.TokenFormat = ""
 			}
 			return refuse(!slices.Contains(iam.TokenFormats, v))
@@ -41,7 +41,7 @@ func refreshRetry() Setting {
 			case minutes == 0:
 				s.RetrySeconds = none
 			case seconds == std:
-				s.RetrySeconds = 0 // as in clusters that never heard of another one
+				s.RetrySeconds = 0 // as in clusters that predate this setting
 			default:
 				s.RetrySeconds = seconds
 			}

@@ -66,7 +66,7 @@ func (s *SAML) Current(ctx context.Context) ([]iam.SAMLKey, error) {
 	return s.published()
 }
 
-// patient lasts as long as it may take to make a key. Whoever asked for one may have less time, and would ask again and get another one.
+// patient returns a context that lasts long enough to generate a key. With the caller's shorter deadline, each retry would start over.
 func patient(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 }
@@ -117,8 +117,8 @@ func (s *SAML) open(ctx context.Context, key iam.SAMLKey) (*rsa.PrivateKey, erro
 	return private, nil
 }
 
-// Decrypters returns the keys by which identity providers may have encrypted something, the newest first. Those of before are among them:
-// a provider may keep the certificate for a long time.
+// Decrypters returns the keys that identity providers may encrypt for, newest first. Retired keys are included, because a provider may keep
+// an old certificate for a long time.
 func (s *SAML) Decrypters(ctx context.Context) (all []crypto.Decrypter, err error) {
 	var keys []iam.SAMLKey
 	if err := s.State.Read(func(r *store.Reader) error {
@@ -159,13 +159,13 @@ func (s *SAML) Rotate(ctx context.Context, o fsm.Origin, from iam.Time) error {
 	last := keys[len(keys)-1]
 	if len(keys) > 1 {
 		last.SignFrom = from
-		if lost { // and so is this one, which has to make room
+		if lost { // the next key is lost too, and must make way for a new one
 			last.SignFrom = last.CreatedAt
 		}
 		if _, err := s.State.Propose(ctx, o, &fsm.PutSAMLKey{Key: last, Was: last.ID}); err != nil || !lost {
 			return err
 		}
-		o.RequestID = iam.ID{} // which has its result
+		o.RequestID = iam.ID{} // the first command has used this ID
 	}
 	if lost {
 		from = s.Now()

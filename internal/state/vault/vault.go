@@ -1,5 +1,5 @@
-// Package vault opens the keys under which secrets lie in the replicated state. Each kind of secret has a data key of its own, which
-// alone is sealed under the cluster secret, so that nothing else has to be sealed anew when that changes.
+// Package vault provides the keys that encrypt secrets in the replicated state. Each kind of secret has its own data key. Only data keys are
+// sealed under the cluster secret, so changing that secret reseals nothing else.
 package vault
 
 import (

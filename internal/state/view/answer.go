@@ -45,7 +45,7 @@ func (a *sharedAnswer) appendFor(dst []byte, s *token.Serial) []byte {
 	return append(dst, a.closing...)
 }
 
-// appendOpening has email_verified for whoever takes the address for a name: anybody can register with the address of somebody else.
+// appendOpening includes email_verified for services that identify users by email, since anybody can register with another's address.
 func appendOpening(dst []byte, c *token.Claims) []byte {
 	dst = append(dst, `{"active":true`...)
 	dst = appendText(dst, "scope", iam.JoinScopes(c.Scope))

@@ -20,7 +20,7 @@ const (
 	keyUseStep = 5 * time.Minute
 )
 
-// knownKey is what an API key was worth at a stamp; see rights.
+// knownKey caches an API key's effective claims until the stamp changes; see rights.
 type knownKey struct {
 	id     iam.ID
 	slot   uint16
@@ -113,7 +113,7 @@ func (m *memory) storedKey(digest secret.Digest) (row iam.APIKey, found bool) {
 	return row, found && err == nil
 }
 
-// assessKey reads what a key is worth. It returns nil if that is nothing.
+// assessKey reads an API key's effective claims from the store. It returns nil if the key is not valid.
 func (m *memory) assessKey(digest secret.Digest, now iam.Time) *knownKey {
 	row, found := m.storedKey(digest)
 	if !found || row.Type() != iam.TypeAPIKey {
@@ -161,7 +161,7 @@ func (m *memory) claimsOfKey(k iam.APIKey, client *iam.Client) token.Claims {
 	return c
 }
 
-// TakeKeyUses hands over when API keys were used, for at most so many, and forgets that.
+// TakeKeyUses removes up to most unreported uses of API keys, and passes them to each.
 func (v *View) TakeKeyUses(most int, each func(key iam.ID, at iam.Time)) {
 	v.keyUses.Range(func(key iam.ID, at iam.Time) bool {
 		v.keyUses.Delete(key)

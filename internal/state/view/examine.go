@@ -30,7 +30,7 @@ type Finding struct {
 	Stage  Stage
 	Flaw   token.Flaw
 	Issued *token.Claims // what a genuine token says
-	Worth  *token.Claims // what is left of that; nil before StageAudience
+	Worth  *token.Claims // the effective claims; nil before StageAudience
 	Answer []byte        // of an introspection, at StagePassed
 }
 

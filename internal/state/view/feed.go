@@ -12,8 +12,8 @@ func (t *remembered) isForExpiredFeed() bool {
 	return !t.common && iam.IsForExpiredFeed(t.client, t.details.claims.Audience)
 }
 
-// takeFeedTerm has tokens looked at anew only if the end of the feed may have cut one short, or does so now. A connected site gets a
-// new term every few minutes.
+// takeFeedTerm invalidates cached tokens only if the old or new term may shorten their lifetime, because a connected site gets a new term
+// every few minutes.
 func (m *memory) takeFeedTerm(term iam.FeedTerm) {
 	old := m.feed.Swap(&term)
 	if old == nil || term.ValidUntil < old.ValidUntil || term.Extensions != old.Extensions ||

@@ -19,8 +19,8 @@ func (v *View) Introspect(dst, raw []byte, now iam.Time) []byte {
 	return v.IntrospectFor(nil, dst, raw, now)
 }
 
-// IntrospectFor is Introspect for a client, which learns of no token that was made for others, or whose user it does not admit.
-// Nil may know all.
+// IntrospectFor is Introspect for a client. A token is reported inactive if it is for another audience, or if the client does not admit its
+// user. A nil reader skips these checks.
 func (v *View) IntrospectFor(reader *iam.Client, dst, raw []byte, now iam.Time) []byte {
 	if secret.LooksLikeAPIKey(raw) {
 		return v.appendKeyAnswer(dst, reader, v.aliveKey(raw, now), now)
@@ -70,9 +70,9 @@ func (v *View) VerifyKnown(raw []byte, now iam.Time) (_ *token.Claims, foreign b
 	return s.claims(), !s.common
 }
 
-// concerns tells whether a client may know what a token says (RFC 7662 §2.2): it is trusted, or the token was
-// issued through it, or made for it. A client without audiences of its own, or from Keycloak, serves whom Keystone serves.
-// A third party must be named in the token itself: its audiences say for whom it may get tokens.
+// concerns tells whether a client may see a token's claims (RFC 7662 §2.2): the client is trusted, obtained the token or is its audience.
+// Clients without audiences, or from Keycloak, share Keystone's audience. A third-party client must be named in the token, because its own
+// audiences only say which tokens it may request.
 func (v *View) concerns(reader *iam.Client, t *remembered) bool {
 	if t.isForExpiredFeed() {
 		return false
@@ -92,9 +92,8 @@ func (v *View) concerns(reader *iam.Client, t *remembered) bool {
 	})
 }
 
-// Verify returns what a bearer token is worth now if it is genuine, alive and not revoked: of what it says, all
-// that its subject still holds. raw is not kept. The claims are shared and must not be changed. The error is an
-// *iam.Error with code InvalidToken, or Damage.
+// Verify checks that a bearer token is genuine, unexpired and not revoked, and returns its claims, reduced to the rights that the subject
+// still holds. raw is not kept. The claims are shared and must not be changed. The error is an *iam.Error with code InvalidToken, or Damage.
 func (v *View) Verify(raw []byte, now iam.Time) (*token.Claims, error) {
 	var s sighting
 	if secret.LooksLikeAPIKey(raw) {
@@ -116,7 +115,7 @@ func (v *View) VerifyFor(reader *iam.Client, raw []byte, now iam.Time) (*token.C
 	return nil, v.refusal()
 }
 
-// Seen tells whether this node remembers a person's access token of that id, which then has reached somebody who used it.
+// Seen tells whether this node remembers a use of the user access token with this jti, which proves that the token was delivered.
 func (v *View) Seen(jti string) bool { return v.memory.Load().seen.Has(keyOf(jti)) }
 
 // alive tells whether a token is genuine, alive and not revoked, and puts what is known of it into s.
@@ -157,7 +156,7 @@ func (v *View) Unheard(raw []byte) bool {
 // IsInactive tells whether Introspect has answered that a token is not good.
 func IsInactive(answer []byte) bool { return len(answer) == len(inactive) }
 
-// Damage is not nil once the state cannot be read. A token that this node finds inactive may then be good, so nobody may be told that.
+// Damage returns an error once the state is unreadable. Valid tokens may then look inactive, so they must not be reported as inactive.
 func (v *View) Damage() error { return v.memory.Load().rights.store.Damage() }
 
 func (v *View) refusal() error {
@@ -167,8 +166,8 @@ func (v *View) refusal() error {
 	return iam.Errorf(iam.InvalidToken, "The access token is not valid: it is malformed, expired or revoked.")
 }
 
-// learn verifies the signature once, and finds out what the token is worth once and whenever that may have
-// changed. It remembers genuine tokens only: garbage must not push them out.
+// learn verifies a new token's signature, and computes the effective claims of a new or outdated token. It caches only genuine tokens, so
+// that garbage can't evict them.
 func (v *View) learn(m *memory, known *remembered, raw []byte, now iam.Time) *remembered {
 	t := m.genuine(known, raw, now)
 	if t == nil {
@@ -185,7 +184,7 @@ func (v *View) learn(m *memory, known *remembered, raw []byte, now iam.Time) *re
 	before := t.details.claims
 	ok, sure := m.assess(t, raw, now)
 	if v.ReadIndex != nil && (!ok || lost(&before, &t.details.claims)) {
-		// Perhaps it was given a moment ago, on a node that this one has not heard from since.
+		// The missing right may have just been granted on another node.
 		ctx, cancel := context.WithTimeout(context.Background(), catchUpTime)
 		defer cancel()
 		caught := v.ReadIndex(ctx) == nil
@@ -235,7 +234,7 @@ func (m *memory) assess(t *remembered, raw []byte, now iam.Time) (ok, sure bool)
 	t.settle(m)
 	issued := t.details.claims
 	issued.Scope, issued.Roles = t.details.scope, t.details.roles
-	issued.ExpiresAt = noEnd // so that the deadline is left
+	issued.ExpiresAt = noEnd // so that worth returns the access.Deadline itself
 	worth, ok, err := m.worth(&issued, now)
 	if !ok {
 		return false, err == nil
@@ -247,7 +246,7 @@ func (m *memory) assess(t *remembered, raw []byte, now iam.Time) (ok, sure bool)
 	return true, true
 }
 
-// lost tells whether less is left of a token than was known of it.
+// lost tells whether a token has fewer scopes or roles than before.
 func lost(before, now *token.Claims) bool {
 	return len(now.Scope) < len(before.Scope) || len(now.Roles) < len(before.Roles)
 }

@@ -10,10 +10,11 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// A node does not keep an answer for each of a million tokens. It keeps what the tokens of a kind share (see token.Cut), and of each
-// token only that its signature is good. Those that are asked about often are also kept whole, in memory.recent.
+// Caching a response for each of a million tokens would cost too much. A kind is a group of tokens that differ only in their IDs and times
+// (see token.Cut). A node caches each kind once, and for each token only that its signature is valid. Frequently used tokens are also cached
+// whole, in memory.recent.
 
-// kind is what a remembered kind has more than a remembered token.
+// kind holds the extra fields of a cache entry for a kind of tokens.
 type kind struct {
 	answer   sharedAnswer
 	person   personalClaims
@@ -21,13 +22,13 @@ type kind struct {
 	keyUntil iam.Time // at which the signing key stops verifying; 0: never
 }
 
-// sighting is a genuine token as a request meets it.
+// sighting is the result of looking up a genuine token.
 type sighting struct {
 	*remembered              // the token, or its kind
 	serial      token.Serial // only in the second case
 }
 
-// kindRoom is how much of the stack a token gets to be cut in. Larger ones use the heap.
+// kindRoom is the size of the stack buffer for token.Cut. Larger tokens use the heap.
 const kindRoom = 1 << 10
 
 // recall finds a token without verifying a signature, reading the state or waiting. If that fails, it returns what was known of the
@@ -60,7 +61,7 @@ func (t *remembered) outlivedAnswer(now iam.Time) bool {
 	return second >= t.expires && second < t.details.expires
 }
 
-// spent tells whether the place of a token is better given to another.
+// spent tells whether a cache entry is empty, outdated or expired.
 func (m *memory) spent(t *remembered, now iam.Time) bool {
 	return !m.current(t) || t.expires <= now.Unix()
 }
@@ -94,11 +95,11 @@ func (m *memory) recallKind(s *sighting, raw []byte, now iam.Time) bool {
 	return true
 }
 
-// admitOneIn is how seldom a token takes the place of one that is still good. So those get in that are asked about often, and a
-// million that come in turn make next to no garbage.
+// admitOneIn sets the odds that a token evicts a valid entry. Frequently used tokens soon get in, while a million tokens used in turn create
+// almost no garbage.
 const admitOneIn = 64
 
-// admits decides whether a token is kept whole. It looks at one place only, because each look waits for memory.
+// admits decides whether to cache a token whole. It checks only one slot, because each check is a CPU cache miss.
 func (m *memory) admits(hash uint64, now iam.Time) bool {
 	n := rand.Uint32() //nolint:gosec // whoever could predict it would gain a microsecond
 	if n/ways%admitOneIn == 0 {
@@ -158,7 +159,7 @@ func (s *sighting) claimsOfKind() token.Claims {
 	return own
 }
 
-// keepKind remembers a token that was just assessed as one of a kind, if its worth holds for all of the kind.
+// keepKind caches the kind of a token that was just assessed, if the result applies to all tokens of that kind.
 func (m *memory) keepKind(t *remembered, raw []byte, now iam.Time) bool {
 	d, c := t.details, &t.details.claims
 	switch {

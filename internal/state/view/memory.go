@@ -14,17 +14,16 @@ import (
 // memory is one coherent picture of the state. After a restore a new one takes its place in one
 // step, so that no request ever meets a half-filled list of revocations.
 type memory struct {
-	settings   iam.Settings // the row …
-	inForce    iam.Settings // … and what this node goes by, see iam.Settings.Over
+	settings   iam.Settings // as stored
+	inForce    iam.Settings // as in effect on this node; see iam.Settings.Over
 	epoch      iam.Epoch
 	feed       *atomic.Pointer[iam.FeedTerm] // of a site
 	rows       map[string]iam.Key            // every key row, from which keys is made
 	keys       *token.KeySet
 	clients    concurrentMap[string, *iam.Client]
-	registered *atomic.Int64 // clients that introduced themselves
+	registered *atomic.Int64 // number of self-registered clients
 
-	// verified are the tokens that were found good under these keys and settings. Others come with others of
-	// their own, so that nothing found under what is gone outlives it.
+	// verified caches the tokens verified under these keys and settings. It is replaced when they change, so no result outlives them.
 	verified *verified
 	recent   *verified // the tokens of a kind that are asked about most
 	common   *commonDetails
@@ -36,16 +35,16 @@ type memory struct {
 
 	tokens    *revokedIDs
 	sessions  *revokedIDs
-	users     concurrentMap[string, int64] // subject → Unix second up to which its tokens are dead that name no session …
-	ended     concurrentMap[string, int64] // … and those that do, where its sessions were too many to be ended one by one
+	users     concurrentMap[string, int64] // subject → Unix second up to which its tokens without a session are revoked
+	ended     concurrentMap[string, int64] // the same for tokens with a session, if there were too many sessions to end one by one
 	byClients concurrentMap[string, cut]   // client_id → which of its tokens are dead
 	anyEnded  *atomic.Bool                 // ended has had a row
 }
 
-// cut separates the tokens of a client that are dead from those that may be alive.
+// cut says which of a client's tokens are revoked.
 type cut struct {
-	generation uint64 // those of an earlier one are dead
-	before     int64  // of those that name none, the ones issued up to this Unix second
+	generation uint64 // tokens of earlier generations
+	before     int64  // tokens without a generation, issued up to this Unix second
 }
 
 func (k cut) kills(c *token.Claims) bool {
@@ -55,11 +54,11 @@ func (k cut) kills(c *token.Claims) bool {
 	return c.ClientGeneration < k.generation
 }
 
-// tokenKey stands for a jti, in a form that lies beside what else is looked at for a token.
+// tokenKey is a fixed-size form of a jti, so that it can be stored inline in a cache entry.
 type tokenKey [16]byte
 
-// keyOf is the jti where it is a UUID, as Keystone's are. Of others it is a digest: two with one digest, which
-// nobody can make, would be revoked together.
+// keyOf returns the jti itself if it is a UUID, as Keystone's are, and otherwise a hash. A collision is infeasible, and would only revoke
+// both tokens together.
 func keyOf(jti string) tokenKey {
 	if id, err := iam.ParseID(jti); err == nil {
 		return tokenKey(id)
@@ -97,8 +96,8 @@ func (m *memory) take(row any, deleted bool) (rebuild bool) {
 		} else {
 			m.clients.Store(r.ClientID, &r)
 		}
-		// Counters of its use write the row as well, and leave all of this as it was. The count follows the map, for what a
-		// token is worth is found out by both.
+		// Usage counters also write the row, but leave these fields alone. Increment after updating the map, because assessing a token reads
+		// both.
 		if deleted || !known || old.Version != r.Version || old.Generation != r.Generation || old.Active != r.Active {
 			m.rights.general.Add(1)
 		}
@@ -160,8 +159,8 @@ func put[K comparable, V any](m concurrentMap[K, V], key K, value V, deleted boo
 	}
 }
 
-// dead tells whether the token was taken away. Sessions, jtis and the generations of clients say it
-// exactly; the times of users are whole seconds, as iat is, and a token of that very second is dead.
+// dead tells whether the token is revoked. Revocation by session, jti or client generation is exact. Revocation by user is in whole seconds,
+// like iat, and includes tokens issued in the same second.
 func (m *memory) dead(t *remembered) bool {
 	if t.revoked {
 		return true
@@ -176,8 +175,7 @@ func (m *memory) dead(t *remembered) bool {
 		return false
 	}
 	if !t.session.IsZero() {
-		// Whoever takes everything from a user ends the sessions one by one: nothing but the
-		// session counts, or the first login after that would be dead within its second.
+		// Revoking all of a user's tokens ends each session, so ignore m.users here. It would also reject a new login in the same second.
 		if m.sessions.has(t.session) {
 			return true
 		}
@@ -191,22 +189,22 @@ func (m *memory) dead(t *remembered) bool {
 	return revoked && t.issued <= before
 }
 
-// deadSource tells whether a token was taken back for which this one was issued.
+// deadSource tells whether a token from which this one was derived is revoked.
 func (m *memory) deadSource(t *remembered) bool {
 	return slices.ContainsFunc(t.details.claims.Sources, func(s token.Source) bool {
 		return m.tokens.has(keyOf(s.ID))
 	})
 }
 
-// deadByClient: a client that is unknown here may have been made a moment ago on another node, so
-// only what is known speaks against a token.
+// deadByClient tells whether a token was revoked through its client. An unknown client is not enough, because it may have just been created
+// on another node.
 func (m *memory) deadByClient(c *token.Claims) bool {
 	if k, revoked := m.byClients.Load(c.ClientID); revoked && k.kills(c) {
 		return true
 	}
 	client, known := m.clients.Load(c.ClientID)
 	if !known {
-		return c.Type == token.TypeService && !c.Proven // one of ours dies with a revocation
+		return c.Type == token.TypeService && !c.Proven // tokens that Keystone issued are ended by a revocation instead
 	}
 	return (!client.Active || c.ClientGeneration != 0 && c.ClientGeneration < client.Generation)
 }

@@ -31,8 +31,8 @@ type admissions = concurrentMap[visit, admission]
 
 func newAdmissions() admissions { return newConcurrentMap[visit, admission]() }
 
-// tells decides whether an introspection tells a client, which may be nil, about a token that is alive. Unless mayWait, it does not read the
-// state, and decided is false where it would have to.
+// tells decides whether introspection reports a valid token as active to reader, which may be nil. If that requires reading the store and
+// mayWait is false, decided is false.
 func (v *View) tells(reader *iam.Client, t *remembered, now iam.Time, mayWait bool) (active, decided bool) {
 	switch {
 	case reader == nil:

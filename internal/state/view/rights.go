@@ -11,22 +11,22 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// slots is over how many counters the changes of users are spread. After a change of one user, the tokens of
-// one in so many are looked at anew: of 100,000 people, three.
+// slots is the number of change counters that users are spread over. Changing a user invalidates the cached tokens of everybody in that
+// slot: about three of 100,000 users.
 const slots = 1 << 15
 
-// rights says what tokens are worth now: a token tells what its subject held when it was issued. Looking that up
-// for each request would cost a read of the state, so what was found is good until a counter has moved.
+// rights tracks when a token's effective claims must be recomputed. A token lists the rights that its subject held when it was issued.
+// Reading the current rights for each request would be slow, so results are cached until a counter changes.
 type rights struct {
 	store   *store.Store
 	general atomic.Uint64 // counts the changes of roles, groups, scopes, providers and clients
 	people  [slots]atomic.Uint32
-	seen    [slots]uint64 // the latest change of a user; of whoever commits alone
+	seen    [slots]uint64 // the highest user version per slot; used only by the committing goroutine
 	roles   concurrentMap[iam.ID, role]
 	origins atomic.Pointer[webOrigins]
 }
 
-// role is what a role came to at some count of general.
+// role is an expanded role, cached at one value of rights.general.
 type role struct {
 	at uint64
 	access.Role
@@ -39,11 +39,10 @@ func newRights(s *store.Store) *rights {
 // slotOf is the counter of a user. The end of an id is random in every version of UUIDs that is in use.
 func slotOf(id iam.ID) uint16 { return (uint16(id[14])<<8 | uint16(id[15])) % slots }
 
-// stamp changes whenever something changes that decides about the tokens of a slot: none of the counters
-// ever goes back.
+// stamp changes with every change that affects a slot's tokens. A sum is enough, because the counters never decrease.
 func (r *rights) stamp(slot uint16) uint64 { return r.general.Load() + uint64(r.people[slot].Load()) }
 
-// userChanged follows a user's row. Logins write it too, and leave Changed as it was.
+// userChanged invalidates a user's cached tokens. Logins also write the row, but leave Version unchanged.
 func (r *rights) userChanged(u iam.User, deleted bool) {
 	slot := slotOf(u.ID)
 	if deleted || u.Version > r.seen[slot] {
@@ -52,8 +51,8 @@ func (r *rights) userChanged(u iam.User, deleted bool) {
 	}
 }
 
-// worth is what a token is worth now, and false where its subject, its client or its session is none. The
-// claims are a copy of those issued, cut down to what is held.
+// worth returns a token's effective claims: a copy of the issued claims, reduced to the rights that are still held. ok is false if the
+// subject, client or session is no longer valid.
 func (m *memory) worth(issued *token.Claims, at iam.Time) (now token.Claims, ok bool, err error) {
 	changes := m.rights.general.Load() // before the state is read: what changes meanwhile has another count
 	err = m.rights.store.View(func(r *store.Reader) error {
@@ -81,7 +80,7 @@ func worthOfClient(r *store.Reader, at iam.Time, issued *token.Claims) (token.Cl
 	if now.ExpiresAt = access.Deadline(r, access.Issued{Client: &client, Expires: now.ExpiresAt}); client.Fed && now.ExpiresAt <= at.Unix() {
 		return now, false
 	}
-	// What only people have means nothing here, whoever signed it.
+	// Ignore user claims in a service token, whoever signed it.
 	now.Roles, now.Username, now.Email, now.Superuser = nil, "", "", false
 	now.AuthTime, now.ACR, now.AMR = 0, "", nil
 	if issued.Proven {
@@ -130,8 +129,8 @@ func (m *memory) worthOfPerson(moment access.Moment, changes uint64, issued *tok
 	return now, true
 }
 
-// unheardClient stands for a client that this node does not know. That does not speak against a token, see deadByClient, but no
-// rights over Keystone pass through it.
+// unheardClient stands in for a client that this node does not know. Its tokens stay valid (see deadByClient), but can't administer
+// Keystone.
 var unheardClient = iam.Client{Active: true}
 
 // clientOfToken returns nil for a token that names no client.

@@ -107,10 +107,9 @@ func listsSize(issued, now []string) int {
 	return listSize(issued) + listSize(now)
 }
 
-// verified is a cache of tokens in sets, as processors cache memory: a token's hash says in which set it may be, and a new one
-// takes the place of one that is spent, or else of one that nobody has asked about lately. A look-up waits for memory
-// twice, for the set and for the token. A general cache with a queue of what was used last waited five times, which
-// was a tenth of an introspection.
+// verified is a set-associative token cache. A token's hash selects the set. A new token replaces a spent entry, or else one that was not
+// used recently. A lookup costs two CPU cache misses, for the set and the token. A general LRU cache cost five, which was a tenth of an
+// introspection's time.
 type verified struct {
 	sets  []set
 	count atomic.Int64 // of tokens, without kinds
@@ -148,8 +147,8 @@ func newVerified(tokens int, bytes int64) *verified {
 
 func (v *verified) set(hash uint64) *set { return &v.sets[hash&uint64(len(v.sets)-1)] }
 
-// get compares the whole text: two with one tag must never answer for each other. That also makes up for
-// a tag and a token that were not written at the same time. Nor may the digest of a kind, which has no signature, pass for a token.
+// get compares the full text, so a tag collision or a tag written before its token can't return the wrong entry. It also compares shared, so
+// that a kind's digest, which has no signature, can't pass as a token.
 func (v *verified) get(hash uint64, text []byte, shared bool) *remembered {
 	s := v.set(hash)
 	for i := range s.tags {
@@ -158,7 +157,7 @@ func (v *verified) get(hash uint64, text []byte, shared bool) *remembered {
 			continue
 		}
 		if t := s.tokens[i].Load(); t != nil && t.shared == shared && t.text[:t.raw] == string(text) {
-			if tag&asked == 0 { // mostly it is set, and processors can share the tags
+			if tag&asked == 0 { // usually set already; skipping the write lets CPUs share the cache line
 				s.tags[i].Or(asked)
 			}
 			return t
@@ -167,7 +166,7 @@ func (v *verified) get(hash uint64, text []byte, shared bool) *remembered {
 	return nil
 }
 
-// hasRoom tells whether another token will probably push none out for its bytes.
+// hasRoom tells whether another token is likely to fit within the byte limit.
 func (v *verified) hasRoom() bool { return v.bytes.Load() < v.most-v.most/16 }
 
 func (v *verified) add(t *remembered, m *memory, now iam.Time) {

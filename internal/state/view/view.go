@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	// DefaultRemembered is for how many verified tokens and kinds of tokens a node has room, of about 2 KiB each. It is
-	// more than fit into DefaultBytes, because tokens push each other out of their sets long before all places are taken.
+	// DefaultRemembered is the default number of cache slots for tokens and kinds, of about 2 KiB each. That is more than fit into
+	// DefaultBytes, because individual sets fill up long before the whole cache does.
 	DefaultRemembered = 200_000
 	// DefaultBytes is how much memory they may take: a token with 150 scopes is as large as ten others.
 	DefaultBytes = 256 << 20
-	// genuineShare of these bytes come on top, to remember which other tokens had a good signature: two million by default.
+	// An extra Bytes/genuineShare records which tokens had a valid signature: two million by default.
 	genuineShare = 8
-	// seenShare of them come on top as well, for the ids of people's tokens: a million by default.
+	// An extra Bytes/seenShare records the IDs of users' tokens: a million by default.
 	seenShare = 16
-	// recentShare of them are for tokens of a known kind that are kept whole all the same, up to maxRecent.
+	// Bytes/recentShare of the cache holds whole tokens of known kinds, up to maxRecent.
 	recentShare = 8
 	maxRecent   = 16_384
 )
@@ -28,10 +28,10 @@ const (
 type Config struct {
 	// Open unseals a signing key.
 	Open func(sealed, aad []byte) ([]byte, error)
-	// Remembered is for how many verified tokens there is room, made up to a power of two; 0 means DefaultRemembered.
+	// Remembered is the number of token cache slots, rounded up to a power of two; 0 means DefaultRemembered.
 	Remembered int
-	// Marks tell tokens of the compatible mode that Keystone made from those that others who know the shared
-	// secret could make. Without them none of them gives rights over Keystone.
+	// Marks distinguish Keystone's own tokens in the compatible mode from those that others could sign with the shared secret. Without Marks,
+	// no token of that mode can administer Keystone.
 	Marks token.Marks
 	// ReadIndex brings this node up to the cluster's state: something that a token says must not be denied because
 	// this node has not heard of it yet. Nil: there is no other node.
@@ -39,9 +39,9 @@ type Config struct {
 	// Signed is told of each token that this node signs, so that the others can be spared its verification. It must not wait. Nil: there
 	// is no other node.
 	Signed func(token.Digest)
-	// Own is the configuration of this node, by which it goes as long as the cluster's settings are incomplete.
+	// Own is this node's configuration, which applies while the cluster's settings are incomplete.
 	Own iam.Settings
-	// Bytes is how much memory they may take; 0 means DefaultBytes.
+	// Bytes limits the token cache's memory; 0 means DefaultBytes.
 	Bytes int64
 	// Fatal is told when the state can no longer be followed. It ends the process.
 	Fatal func(error)
@@ -110,7 +110,7 @@ func (v *View) Settings() iam.Settings { return v.memory.Load().inForce }
 // Issuer is the issuer among the settings, which every request with a token asks for.
 func (v *View) Issuer() string { return v.memory.Load().settings.Issuer }
 
-// Expect is what an access token must be good for. It names one of two issuers: see iam.Session.Standard.
+// Expect returns the requirements for a valid access token. Two issuers are accepted; see iam.Session.Standard.
 func (v *View) Expect(now iam.Time) token.Expect { return v.memory.Load().expect(now) }
 
 func (m *memory) expect(now iam.Time) token.Expect {
