@@ -66,7 +66,11 @@ func newMachine(t tester, dir string) *machine {
 // copy returns a machine with the same state.
 func (m *machine) copy(t *testing.T) *machine {
 	t.Helper()
-	dir := t.TempDir()
+	return m.copyTo(t, t.TempDir())
+}
+
+func (m *machine) copyTo(t tester, dir string) *machine {
+	t.Helper()
 	file, err := os.Create(filepath.Join(dir, "state.db"))
 	if err != nil {
 		t.Fatal(err)
