@@ -29,7 +29,9 @@ func (s *Store) SkipNumbers(nextIndex, nextAudit uint64, now iam.Time) error {
 		first, _ := tx.AuditRange()
 		trimmed := func(j Jump) bool { return j.NextAudit < first }
 		tx.Meta.Jumps = append(slices.DeleteFunc(slices.Clone(tx.Meta.Jumps), trimmed), jump)
-		tx.Meta.AuditSequence, tx.Meta.Time = nextAudit-1, max(tx.Meta.Time, now)
+		tx.Meta.AuditSequence = nextAudit - 1
+		// The clock may be far ahead, so the gap must be on record. It is shared, because every node will begin from this state.
+		tx.Meta.AdvanceTime(now, true)
 		tx.AppendAudit(iam.AuditEntry{
 			At: tx.Meta.Time, Type: iam.AuditSkipped, Actor: iam.ActorOperator, Target: strconv.FormatUint(jump.KeptAudit, 10), Result: iam.AuditSuccess,
 		})

@@ -61,18 +61,35 @@ func (s *Jobs) surplus(r *store.Reader, settings iam.Settings, now iam.Time) (up
 		return upTo
 	}
 	keep := time.Duration(settings.AuditKeepDays) * 24 * time.Hour
+	age := auditAge(r, now)
 	oldest, found := r.AuditEntry(first)
-	if !found || keep == 0 || now.Sub(oldest.At) < keep+trimSlack {
+	if !found || keep == 0 || age(oldest) < keep+trimSlack {
 		return upTo
 	}
 	r.WalkAudit(first, false, func(e iam.AuditEntry) bool {
-		old := now.Sub(e.At) > keep && e.Sequence < last && e.Sequence <= furthest
+		old := age(e) > keep && e.Sequence < last && e.Sequence <= furthest
 		if old {
 			upTo = e
 		}
 		return old
 	})
 	return upTo
+}
+
+// auditAge returns a function that gives the age of an audit entry. An entry from before a clock repair may be dated years ahead,
+// and would keep all later entries from being removed. It is at least as old as the repair.
+func auditAge(r *store.Reader, now iam.Time) func(iam.AuditEntry) time.Duration {
+	var afterRepair iam.AuditEntry
+	r.WalkAudit(r.AuditOrderedFrom(), false, func(e iam.AuditEntry) bool {
+		afterRepair = e
+		return false
+	})
+	return func(e iam.AuditEntry) time.Duration {
+		if e.Sequence < afterRepair.Sequence {
+			return now.Sub(min(e.At, afterRepair.At))
+		}
+		return now.Sub(e.At)
+	}
 }
 
 // notNeeded returns the last entry up to that one which no stream waits for. Streams are waited for until entries are as old as
@@ -87,8 +104,9 @@ func (s *Jobs) notNeeded(r *store.Reader, upTo iam.AuditEntry, now iam.Time) (la
 	if sent == upTo.Sequence {
 		return upTo
 	}
+	age := auditAge(r, now)
 	r.WalkAudit(upTo.Sequence, true, func(e iam.AuditEntry) bool {
-		if e.Sequence > sent && now.Sub(e.At) <= iam.StreamPatience {
+		if e.Sequence > sent && age(e) <= iam.StreamPatience {
 			return true
 		}
 		last = e

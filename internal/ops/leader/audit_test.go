@@ -160,3 +160,25 @@ func TestForgedCheckpointsAreNotSigned(t *testing.T) {
 		t.Error("a forged checkpoint became good")
 	}
 }
+
+func TestEntryFromAWrongYearIsTrimmed(t *testing.T) {
+	const day = iam.Time(24 * time.Hour / time.Microsecond)
+	state := teststate.New(t)
+	s := auditor(t, state, 30, 0)
+	round(s)
+	state.Jump(9000 * day)
+	refusals(t, state, 1)
+	_, wrong, _ := auditLog(t, state, s.AuditSigner)
+	state.Jump(-9000 * day)
+	if _, err := state.Store.Rewind(state.Now()); err != nil {
+		t.Fatal(err)
+	}
+	refusals(t, state, 2)
+	for _, wantGone := range []bool{false, true} {
+		state.Advance(20 * day)
+		round(s)
+		if first, _, _ := auditLog(t, state, s.AuditSigner); (first > wrong) != wantGone {
+			t.Errorf("the log begins at %d, and entry %d should be gone: %t", first, wrong, wantGone)
+		}
+	}
+}
