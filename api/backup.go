@@ -1,5 +1,9 @@
 package api
 
+import (
+	"time"
+)
+
 // MinPassphrase and MaxPassphrase are how many characters the passphrase of a backup may have.
 const (
 	MinPassphrase = 20
@@ -11,4 +15,30 @@ type BackupRequest struct {
 	// The passphrase that encrypts the backup. The passphrase needs at least 20 characters, because anybody who has the file can keep
 	// guessing without a limit.
 	Passphrase string `json:"passphrase"`
+}
+
+// BackupStatus says how well the cluster is prepared for the loss of all its machines.
+type BackupStatus struct {
+	DailyFolder  string    `json:"daily_folder,omitzero"`   // The folder of this node's daily backups. Absent if the node makes none.
+	KitCreatedAt time.Time `json:"kit_created_at,omitzero"` // When the latest recovery kit was created. Absent if there is none.
+	KitOutdated  string    `json:"kit_outdated,omitzero"`   // Why you need a new recovery kit. Absent if the kit is up to date.
+	CopiedAt     time.Time `json:"copied_at,omitzero"`      // When a backup with the current keys last left the machines. Absent if none has.
+	// The fingerprint of the cluster secret. Absent while the secret is being changed.
+	SecretFingerprint string   `json:"secret_fingerprint,omitzero"`
+	Recipients        []string `json:"recipients,omitzero"` // The public keys of the backup schedule that this node follows.
+	// The node's own settings that belong into a recovery kit, without any secret. Sent only through the node's Unix socket.
+	NodeSettings map[string]string `json:"node_settings,omitzero"`
+}
+
+// The kinds of a SavedFile.
+const (
+	SavedKit    = "kit"
+	SavedBackup = "backup"
+)
+
+// SavedFile reports that the operator has saved a recovery kit, or a backup that leaves the machines.
+type SavedFile struct {
+	Kind              string   `json:"kind"`                // `kit` or `backup`.
+	SecretFingerprint string   `json:"secret_fingerprint"`  // The fingerprint of the cluster secret that the file contains or needs.
+	Recipients        []string `json:"recipients,omitzero"` // The public halves of the backup keys in a kit.
 }

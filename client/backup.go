@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 
 	"github.com/keystone-auth/keystone/api"
 )
@@ -14,6 +15,23 @@ import (
 // so ctx needs no deadline. After an error, discard the output.
 func (c *Client) Backup(ctx context.Context, w io.Writer) error {
 	return c.copyOf(ctx, "/admin/backup", w)
+}
+
+// CopyState is Backup for a copy that is only read and then discarded. The cluster does not count it as a backup.
+func (c *Client) CopyState(ctx context.Context, w io.Writer) error {
+	return c.copyOf(ctx, "/admin/backup?temporary=true", w)
+}
+
+// BackupStatus says how well the cluster is prepared for the loss of all its machines.
+func (c *Client) BackupStatus(ctx context.Context) (out api.BackupStatus, err error) {
+	err = c.call(ctx, http.MethodGet, base+"/admin/backup/status", nil, &out)
+	return out, err
+}
+
+// RecordSavedFile tells the cluster of a new recovery kit or copied backup. Only the operator may call it.
+func (c *Client) RecordSavedFile(ctx context.Context, file api.SavedFile) (out api.BackupStatus, err error) {
+	err = c.call(ctx, http.MethodPost, base+"/admin/backup/saved", file, &out)
+	return out, err
 }
 
 // CopyLog writes the log of the node that is asked to w.

@@ -106,6 +106,11 @@ func (g *Gathered) addFiles(folder, stateName string, expectBoth bool) error {
 			return err
 		}
 	}
+	if spareIndex(folder) > 0 {
+		if err := g.addState(SparePath(folder), SparePath(folder)); err != nil {
+			return err
+		}
+	}
 	if expectBoth || exists(log) {
 		return g.addLog(log)
 	}

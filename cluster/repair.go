@@ -46,6 +46,9 @@ func Repair(c Config, statePath string, damage error) (remedy Remedy, kept strin
 	case logUsable && canGetState:
 		kept, err = d.setStateAside(statePath, peers)
 		return RebuildState, kept, err
+	case logUsable && held.continues(spareIndex(d.path)):
+		kept, err = d.startFromSpare(statePath)
+		return RebuildState, kept, err
 	case p.Healing != nil && !p.Joined && logIntact && !used && isEmptyState(statePath):
 		return Rejoin, "", nil // it was waiting for a cluster that has been recovered, and has no data yet
 	case len(peers) == 0 && !logUsable:

@@ -249,7 +249,7 @@ func (s *stack) build(dir string) httpapi.Config {
 
 // openBackup makes copies of the state, as a node does.
 func (s *stack) openBackup(signer secret.ClusterSecret, dir string) func(string) (io.ReadCloser, int64, error) {
-	source := &backup.Source{Now: iam.Now, Store: s.store, Folder: dir, ClusterID: iam.NewID().String, Secret: signer, Node: "n1"}
+	source := &backup.Source{Now: iam.Now, Store: s.store, Folder: dir, ClusterID: iam.NewID().String, Secrets: func() []secret.ClusterSecret { return []secret.ClusterSecret{signer} }, Node: "n1"}
 	return func(passphrase string) (io.ReadCloser, int64, error) {
 		if passphrase != "" {
 			d, err := source.OpenDownload(passphrase)

@@ -69,6 +69,7 @@ type Config struct {
 	Local func() doctor.Local
 	// ProbeBackups says why the node could not write a scheduled backup. Nil: it makes none.
 	ProbeBackups func() error
+	Safekeeping  *admin.Safekeeping // nil: no record is kept
 	// ClusterListeners asks all nodes where they answer LDAP and RADIUS. Nil: nowhere.
 	ClusterListeners func(context.Context) api.ClusterListeners
 	// Compact has all nodes erase deleted data from their files. Nil: there are no nodes.
@@ -120,7 +121,7 @@ func (c Config) routes() []engine.Route {
 	admins := &admin.API{
 		State: c.State, Login: c.Login, Accounts: c.Site.Accounts, OAuth: c.OAuth, SignIn: c.Site.SignIn, Audit: c.Audit, View: c.View, Store: c.Store, Resources: c.Resources, Cluster: c.Cluster, Streams: c.Streams,
 		Center: c.Center, Follower: c.Follower, Authority: c.Site.Authority, SSH: c.SSH, DisconnectDevices: c.DisconnectDevices, ClusterListeners: c.ClusterListeners, Compact: c.Compact,
-		Backup: c.Backup, CopyLog: c.CopyLog, Stated: c.Stated, Local: c.Local, ProbeBackups: c.ProbeBackups, Logger: c.Logger, Node: c.Node, Version: c.Version, Started: time.Now(),
+		Backup: c.Backup, CopyLog: c.CopyLog, Stated: c.Stated, Local: c.Local, ProbeBackups: c.ProbeBackups, Safekeeping: c.Safekeeping, Logger: c.Logger, Node: c.Node, Version: c.Version, Started: time.Now(),
 	}
 	directories := &scimapi.API{SCIM: &scim.Service{State: c.State, Login: c.Login, Accounts: c.Site.Accounts, Resources: c.Resources}}
 	receivers := &signalapi.API{Streams: c.Streams, View: c.View}

@@ -25,6 +25,7 @@ var notInConsole = map[string]string{
 	"PUT /roles/{id}":       "PATCH sets the same",
 	"PUT /scopes/{id}":      "PATCH sets the same",
 	"POST /configuration":   "applies a file that is kept elsewhere; the screens set everything in it",
+	"POST /backup/saved":    "for commands on a node's machine, which alone can read the cluster secret",
 	"POST /import":          "batches of the importer, which is a program",
 
 	"POST /clients/{id}/load-test": "for keystone bench, which is a program; deleting its client ends it",

@@ -14,16 +14,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/client"
-	"github.com/keystone-auth/keystone/cmd/keystone/internal/admin"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
+	"github.com/keystone-auth/keystone/store"
 )
 
 func backupCommand() *cobra.Command {
-	return cli.Group("backup", "Create and verify backups", backupCreateCommand(), backupVerifyCommand(), backupListCommand())
+	return cli.Group("backup", "Create, copy and verify backups", backupCreateCommand(), backupCopyCommand(), backupVerifyCommand(), backupListCommand())
 }
 
 func backupCreateCommand() *cobra.Command {
@@ -43,8 +43,8 @@ You can encrypt the backup with a passphrase or with public keys. Pass each publ
 passphrase. With --plain, the backup is not encrypted. Anybody who can read the file can then try to guess passwords
 from the hashes in it.
 
-The signing keys in a backup are encrypted with the cluster secret, which no backup contains. So keep a copy of the
-cluster secret too, in a different place. If you use --url, your token needs the scope admin:backup.`,
+The signing keys in a backup are encrypted with the cluster secret, which no backup contains. So also run
+"keystone recovery-kit create". If you use --url, your token needs the scope admin:backup.`,
 		Example: `  keystone backup create monday.ksb --recipient age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kudx5u7ps2wu0fx
   keystone backup create monday.ksb --recipient ./recipients --recipient ./more-recipients
   keystone backup create monday.ksb --passphrase-file ./passphrase --url https://auth.example.org`,
@@ -101,35 +101,6 @@ func lockFor(cmd *cobra.Command, recipients []string, passphraseFile string, pla
 	return backup.ForPassphrase(passphrase)
 }
 
-// keyFlags are how a command opens a backup.
-type keyFlags struct {
-	identities     []string
-	passphraseFile string
-}
-
-func (k *keyFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&k.identities, "identity", nil, "file with private keys (age identities) that can decrypt the backup; can be repeated")
-	cmd.Flags().StringVar(&k.passphraseFile, "passphrase-file", "", "file with the passphrase, or - for standard input")
-}
-
-// keys finds what opens the file. A passphrase is asked for only where it needs one.
-func (k *keyFlags) keys(cmd *cobra.Command, file string) (keys backup.Keys, err error) {
-	need, err := backup.NeedOf(file)
-	switch {
-	case err != nil:
-		return keys, fmt.Errorf("the backup %s is not usable: %w", file, err)
-	case need == backup.NeedPassphrase:
-		passphrase, err := cli.PassphraseFrom(cmd, k.passphraseFile, false)
-		if err != nil {
-			return keys, err
-		}
-		return backup.FromPassphrase(passphrase)
-	case need == backup.NeedIdentity && len(k.identities) == 0:
-		return keys, fmt.Errorf("the backup %s is encrypted with public keys (age recipients): pass a file with a matching private key to --identity", file)
-	}
-	return backup.FromIdentities(k.identities)
-}
-
 func backupVerifyCommand() *cobra.Command {
 	var k keyFlags
 	cmd := cli.JSONFlag(&cobra.Command{
@@ -138,22 +109,23 @@ func backupVerifyCommand() *cobra.Command {
 		Long: `Decrypts a backup and checks that it is intact. The check covers the checksums, every row and index, the whole audit
 log, and the hash of all the data. This needs no running node.
 
-If the cluster secret is available (from KEYSTONE_SECRET, KEYSTONE_SECRET_FILE, the node's keystone.yaml or the data
-folder), the command also checks that a node of that cluster made the backup.
+If the cluster secret is available (from --kit, KEYSTONE_SECRET, KEYSTONE_SECRET_FILE, the node's keystone.yaml or the
+data folder), the command fails unless the backup can be restored with that secret.
 
 For the check, the command unpacks the backup into the folder TMPDIR. Only you can read the unpacked files.`,
-		Example: `  keystone backup verify monday.ksb --identity ./identity
+		Example: `  keystone backup verify monday.ksb --kit ship.kit
+  keystone backup verify monday.ksb --identity ./identity
   keystone backup verify monday.ksb --passphrase-file ./passphrase --json`,
 		Args: cobra.ExactArgs(1),
 	})
-	config.AddFlags(cmd.Flags(), "data")
+	config.AddFlags(cmd.Flags(), "config", "data")
 	k.add(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		keys, err := k.keys(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		secrets, err := admin.SecretsOf(cmd, "")
+		secrets, err := k.secrets(cmd)
 		if err != nil {
 			return err
 		}
@@ -162,7 +134,10 @@ For the check, the command unpacks the backup into the folder TMPDIR. Only you c
 			return fmt.Errorf("the backup cannot be unpacked (%w). Set TMPDIR to a folder that has room", err)
 		}
 		defer func() { _ = os.RemoveAll(scratch) }()
-		report, err := backup.Verify(args[0], keys, scratch, secrets...)
+		report, err := backup.VerifyRestores(args[0], keys, scratch, secrets...)
+		if errors.Is(err, backup.ErrOtherSecret) {
+			return errors.Join(printBackup(cmd, args[0], report), err)
+		}
 		if err != nil {
 			return err
 		}
@@ -176,7 +151,10 @@ For the check, the command unpacks the backup into the folder TMPDIR. Only you c
 
 func verdictOnBackup(r backup.Report) string {
 	if r.Signature != backup.SignatureGood {
-		return "The backup is good: it is complete and undamaged. Its origin was not verified, because that needs the secret of its cluster."
+		return "The backup is complete and undamaged. To check that you can restore it, add --kit with your recovery kit, or run this command on a node."
+	}
+	if time.Until(r.Created) > time.Minute {
+		return "The backup is complete and undamaged, but is dated after this machine's clock. If the clock is right, a restore needs --reset-future-dates."
 	}
 	return "The backup is good: it is complete and undamaged, and a node of this cluster made it."
 }
@@ -234,6 +212,9 @@ func scheduledBackupFolder(cmd *cobra.Command) (folder string, err error) {
 		folder = stored.Backups.Folder
 		return nil
 	})
+	if daily := dailyBackupFolder(cmd); err != nil && daily != "" {
+		return daily, nil
+	}
 	if err != nil {
 		return "", fmt.Errorf("can't find the backup folder: %w. Give the folder as an argument, as in keystone backup list /var/backups/keystone", err)
 	}
@@ -244,11 +225,11 @@ func backupListCommand() *cobra.Command {
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:     "list [FOLDER]",
 		Short:   "List the scheduled backups, newest first",
-		Long:    "Lists the scheduled backups in a folder of this machine. By default, the command uses the folder from the backup schedule.",
+		Long:    "Lists the scheduled backups in a folder of this machine. By default, the command uses the folder from the backup schedule,\nor else that of the daily backups.",
 		Example: "  keystone backup list\n  keystone backup list /var/backups/keystone",
 		Args:    cobra.MaximumNArgs(1),
 	})
-	config.AddFlags(cmd.Flags(), "data")
+	config.AddFlags(cmd.Flags(), "config", "data")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			folder, err := scheduledBackupFolder(cmd)
@@ -294,6 +275,9 @@ func restoreCommand() *cobra.Command {
 		Long: `Restores a backup into an empty data folder. The whole backup is checked before anything is written. The result is a
 cluster of one node.
 
+With --kit, the command also creates the configuration and the cluster secret of this machine, and prints how to start
+the node and how to add the others. Flags such as --name, --cluster and --http override the kit. Without a kit:
+
   1. Run this command on one node only. Give it the same node name, address and cluster secret as keystone serve.
   2. Start that node with the command that the restore prints.
   3. Start the other nodes with empty data folders and --join. If you used to start them with --initial, you can keep
@@ -317,7 +301,8 @@ the command creates a new secret.
 
 You need --force-new-cluster if you don't have the cluster secret with which the backup was made. Keystone then cannot
 check who made the backup, so restore only backups that you trust.`,
-		Example: `  keystone restore monday.ksb --identity ./identity --name a --cluster 10.0.0.7:7400 --data /var/lib/keystone
+		Example: `  keystone restore monday.ksb --kit ship.kit
+  keystone restore monday.ksb --identity ./identity --name a --cluster 10.0.0.7:7400 --data /var/lib/keystone
   keystone restore monday.ksb --passphrase-file ./passphrase --force-new-cluster --data ./copy-of-production`,
 		Args: cobra.ExactArgs(1),
 	})
@@ -325,7 +310,14 @@ check who made the backup, so restore only backups that you trust.`,
 	k.add(cmd)
 	addResetDatesFlag(cmd, &options.ResetFutureDates)
 	cmd.Flags().BoolVar(&options.NewCluster, "force-new-cluster", false, "restore as a separate cluster with a new ID. Needed if the backup was made with another cluster secret")
+	cmd.Flags().String("shared-address", "", "with --kit: the shared address in the new network, such as 10.0.0.10/24, or none (default: as in the kit)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if cmd.Flags().Changed("kit") && !options.NewCluster {
+			return restoreWithKit(cmd, args[0], &k, options)
+		}
+		if cmd.Flags().Changed("shared-address") {
+			return cli.BadValue("shared-address", "needs --kit, and can't be combined with --force-new-cluster")
+		}
 		c, err := config.OfNode(cmd.Flags())
 		if err != nil {
 			return err
@@ -340,13 +332,18 @@ check who made the backup, so restore only backups that you trust.`,
 			return err
 		}
 		node.RestoreDone(c.Node.DataDir)
-		cli.Announce(cmd, "Restored the backup into %s.", c.Node.DataDir)
 		return printRestored(cmd, c, out)
 	}
 	return cmd
 }
 
 func printRestored(cmd *cobra.Command, c config.Config, out backup.Restored) error {
+	defer printStartAdvice(cmd, c, c.Node.Name)
+	return printRestoredData(cmd, c, out)
+}
+
+func printRestoredData(cmd *cobra.Command, c config.Config, out backup.Restored) error {
+	cli.Announce(cmd, "Restored the backup into %s.", c.Node.DataDir)
 	warnOfClockRepair(cmd, out.ClockRepair)
 	err := cli.Present(cmd, out, table.Row{"restored", ""}, []table.Row{
 		{"node", c.Node.Name},
@@ -360,7 +357,9 @@ func printRestored(cmd *cobra.Command, c config.Config, out backup.Restored) err
 	})
 	if err == nil {
 		printConsequences(cmd, out.Consequences)
-		printStartAdvice(cmd, c, c.Node.Name)
+		if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON && time.Since(out.Created) > store.LongGap {
+			fmt.Fprintf(cmd.ErrOrStderr(), "This machine's clock shows %s. If that is wrong, correct it, empty the data folder, and restore again.\n", time.Now().Format(time.DateOnly))
+		}
 	}
 	return err
 }

@@ -33,8 +33,9 @@ func clusterCompactCommand() *cobra.Command {
 requests. Each node needs free disk space for a second copy of its current data. If you interrupt the command, the nodes
 continue. By default, they also compact their files every week (KEYSTONE_COMPACT_EVERY_DAYS).
 
-Audit entries and earlier backups are not changed. Remote sites compact their own files. Create a backup afterward,
-because a recovery can no longer bring an earlier backup up to date from the Raft log.`,
+Audit entries and earlier backups are not changed. Remote sites compact their own files. The nodes renew their daily and
+scheduled backups, because a recovery can no longer bring an earlier backup up to date from the Raft log. If you back up
+only by hand, create a backup afterward.`,
 		Example: `  keystone cluster compact
   keystone cluster compact --delete-copies`,
 		Args: cobra.NoArgs,

@@ -20,7 +20,7 @@ var commandGroups = []struct{ title, commands string }{
 	{"Manage people and their access", "access admin api-key device-password group invitation provider request role session ssh user"},
 	{"Connect applications and services", "authority client key listener proxy saml scope token webhook"},
 	{"Configure", "apply config dump secret settings"},
-	{"Run clusters and sites", "backup cluster restore site upgrade"},
+	{"Run clusters and sites", "backup cluster recovery-kit restore site upgrade"},
 	{"Watch and troubleshoot", "analytics audit bench debug doctor health"},
 	{"Move data in and out", "export import"},
 	{"Work with a remote cluster", "login logout"},

@@ -160,7 +160,7 @@ func takeSnapshot(ctx context.Context, c *client.Client) (*importer.Snapshot, er
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
 	from, into := io.Pipe()
-	go func() { into.CloseWithError(c.Backup(ctx, into)) }()
+	go func() { into.CloseWithError(c.CopyState(ctx, into)) }()
 	unpacked, err := backup.Unpack(from, folder)
 	from.CloseWithError(err) // ends the request where not all of it was read
 	if err != nil {

@@ -121,7 +121,7 @@ func (s *firstSteps) run(cmd *cobra.Command) error {
 		return s.addSharedAddress(cmd.OutOrStdout())
 	}
 	for _, step := range []func(*cobra.Command) error{
-		s.readOldService, s.places, s.chooseHTTP, s.planSharedAddress, s.identity, s.secret, s.meet, s.checkPorts, s.refuseSecondCluster, s.make,
+		s.readOldService, s.places, s.chooseHTTP, s.planSharedAddress, s.identity, s.completeAddresses, s.secret, s.meet, s.checkPorts, s.refuseSecondCluster, s.make,
 	} {
 		if err := step(cmd); err != nil {
 			return err
@@ -209,6 +209,12 @@ func (s *firstSteps) identity(*cobra.Command) error {
 		return cli.BadValue("cluster", "must be a specific address at which the other nodes reach this node, such as 10.0.0.7:7400")
 	}
 	s.cluster = net.JoinHostPort(host, port)
+	return nil
+}
+
+// completeAddresses gives the API its host, and removes the node itself from those to join.
+func (s *firstSteps) completeAddresses(*cobra.Command) error {
+	host, _, _ := net.SplitHostPort(s.cluster)
 	if of, at, _ := net.SplitHostPort(s.http); of == "" && !s.listensEverywhere() {
 		if s.offline {
 			return cli.BadValue("http", "needs a host, because this machine has no network address yet. For all addresses, use 0.0.0.0:%s", at)
@@ -365,7 +371,7 @@ func (s *firstSteps) make(*cobra.Command) (err error) {
 		}
 		undo = append(undo, func() { _ = os.Remove(file) })
 	}
-	if err := newFile(s.config, 0o644, s.yaml()); err != nil {
+	if err := newFile(s.config, 0o644, s.yaml(s.yamlShared())); err != nil {
 		return fmt.Errorf("the configuration file cannot be created (%w). Choose another file with --config", err)
 	}
 	return nil

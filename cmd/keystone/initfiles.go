@@ -16,7 +16,7 @@ import (
 )
 
 // yaml is the configuration file. A test checks that the lines which are commented out are valid too.
-func (s *firstSteps) yaml() string {
+func (s *firstSteps) yaml(more string) string {
 	join, why := s.join, "The nodes that this node contacts if its data folder is empty."
 	if len(join) == 0 {
 		join = []string{s.cluster}
@@ -43,16 +43,27 @@ keystone_http: %s
 
 keystone_data: %s
 
-# The cluster secret. Anybody who has it can add nodes. Keep a copy in another place: you need it to verify and restore
-# backups.
+# The cluster secret. Anybody who has it can add nodes. You need it to restore backups, so save it with
+# "keystone recovery-kit create".
 keystone_secret_file: %s
+
+# The node keeps its last 14 daily backups here. Remove this line to turn them off.
+keystone_daily_backup_dir: %s
 
 %s
 # If you use any of the settings below, set the same values on every node.
 #allowed_origins: [https://app.example.com]
 #keystone_smtp_host: mail.example.com
 #keystone_smtp_from: auth@example.com
-`, strconv.Quote(s.name), strconv.Quote(s.cluster), why, strings.Join(quoted(join), ", "), strconv.Quote(s.http), s.yamlTLS(), strconv.Quote(s.data), strconv.Quote(s.secretFile), s.yamlShared())
+`, strconv.Quote(s.name), strconv.Quote(s.cluster), why, strings.Join(quoted(join), ", "), strconv.Quote(s.http), s.yamlTLS(), strconv.Quote(s.data), strconv.Quote(s.secretFile), strconv.Quote(s.dailyBackups()), more)
+}
+
+// dailyBackups lies beside the data folder, so that the backups stay when somebody empties that folder.
+func (s *firstSteps) dailyBackups() string {
+	if s.config == config.PackagedFile {
+		return config.PackagedDailyBackups
+	}
+	return strings.TrimSuffix(s.data, "-data") + "-backups"
 }
 
 // yamlShared has the settings with which a new cluster starts. A node that joins one does not have them.
@@ -121,6 +132,7 @@ func (s *firstSteps) tell(out io.Writer) {
 			joinLine(s.secrets, []string{s.cluster}, likewise(s.cluster, s.http, s.tls, s.insecure, s.sharedText)))
 	}
 	fmt.Fprintf(out, "Create an administrator, and check the nodes:\n\n  keystone admin create%s --username ada --email ada@example.org\n  keystone cluster status%s\n", s.dataFlag(), s.dataFlag())
+	fmt.Fprintf(out, "\nEach node makes a backup every day. To restore one after the loss of all machines, you need a recovery kit:\n\n  keystone recovery-kit create%s /media/stick/keystone.kit\n", s.configFlag())
 	if s.url == "" {
 		fmt.Fprintf(out, "\nSet the URL at which browsers reach the cluster. Until you do, nobody can sign in to applications or to the console\nwith a browser:\n\n  keystone settings set%s KEYSTONE_PUBLIC_URL=https://auth.example.com JWT_ISSUER=https://auth.example.com\n", s.dataFlag())
 		return
@@ -149,6 +161,14 @@ func (s *firstSteps) dataFlag() string {
 		}
 	}
 	return " --data " + word(near(s.data))
+}
+
+// configFlag is dataFlag for commands that also need the cluster secret.
+func (s *firstSteps) configFlag() string {
+	if s.dataFlag() == "" {
+		return ""
+	}
+	return " --config " + word(near(s.config))
 }
 
 // near is a path as it is called from here.

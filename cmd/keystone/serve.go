@@ -50,6 +50,7 @@ To create the first administrator, run keystone admin create.`,
 		if err != nil {
 			return err
 		}
+		c.Node.KitSettings = kitSettings(cmd.Flags(), c)
 		return serve(cmd.Context(), c, cmd.ErrOrStderr())
 	}
 	return cmd

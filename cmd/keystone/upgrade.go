@@ -168,7 +168,7 @@ func copyData(ctx context.Context, into, folder string, wait time.Duration) erro
 
 func copyRunning(ctx context.Context, into string, c *client.Client, wait time.Duration) error {
 	from, to := io.Pipe()
-	go func() { to.CloseWithError(c.Backup(ctx, to)) }()
+	go func() { to.CloseWithError(c.CopyState(ctx, to)) }()
 	unpacked, err := backup.Unpack(from, into)
 	from.CloseWithError(err)
 	if err != nil {

@@ -19,9 +19,10 @@ var (
 	shellBlock = regexp.MustCompile("(?ms)^ *```sh\n(?: *# on ([a-z, ]+)\n)?(.*?)^ *```")
 	// copiedValues are the placeholders that a reader fills in from earlier output.
 	copiedValues = map[string]*regexp.Regexp{
-		"kss_…":  regexp.MustCompile(`echo (kss_\S+)`),
-		"SECRET": regexp.MustCompile(`(ksc_[\w-]+)`),
-		"TOKEN":  regexp.MustCompile(`"access_token":"([^"]+)"`),
+		"kss_…":          regexp.MustCompile(`echo (kss_\S+)`),
+		"keystone-….ksb": regexp.MustCompile(`stick/(keystone-\S+\.ksb)`),
+		"SECRET":         regexp.MustCompile(`(ksc_[\w-]+)`),
+		"TOKEN":          regexp.MustCompile(`"access_token":"([^"]+)"`),
 	}
 )
 
@@ -36,11 +37,12 @@ func TestWalkthrough(t *testing.T) {
 	w.follow(w.readPage("docs/start/first-application.md"), "a")
 
 	backUp, restore, _ := strings.Cut(w.readPage("docs/run/backup.md"), "## Restore a copy")
+	w.shell(w.machines["a"], "mkdir ../stick")
 	w.follow(backUp, "a")
 	w.shell(w.machines["a"], "cp monday.ksb phrase ../spare")
 	for _, name := range []string{"c", "b", "a"} {
 		w.stopNode(w.machines[name])
-		w.shell(w.machines[name], "rm -r keystone-data")
+		w.shell(w.machines[name], "rm -r keystone-data keystone-backups keystone.yaml cluster-secret")
 	}
 	w.follow(restore, "a")
 	w.stopNode(w.machines["spare"])
@@ -144,6 +146,8 @@ func (w *walkthrough) runLine(m *manualMachine, line string) {
 func (w *walkthrough) localize(m *manualMachine, line string) string {
 	pairs := []string{
 		"keystone init", "keystone init --config keystone.yaml --name " + m.name + " --cluster " + m.cluster + " --http " + m.http,
+		"keystone restore /media/", "keystone restore --config keystone.yaml --name " + m.name + " ../",
+		"/media/", "../",
 		"10.0.0.7:7400", w.machines["a"].cluster,
 		"127.0.0.1:8090", m.http,
 		"https://auth.example.com/", "http://" + m.http + "/",

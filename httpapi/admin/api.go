@@ -66,6 +66,7 @@ type API struct {
 	Local func() doctor.Local
 	// ProbeBackups says why the node could not write a scheduled backup. Nil: it makes none.
 	ProbeBackups func() error
+	Safekeeping  *Safekeeping // nil: no record is kept
 	// ClusterListeners asks all nodes where they answer LDAP and RADIUS. Nil: nowhere.
 	ClusterListeners func(context.Context) api.ClusterListeners
 	// Compact has all nodes erase deleted data from their files. Nil: there are no nodes.
@@ -84,7 +85,7 @@ func (a *API) Routes() []engine.Route {
 			a.clientRoutes(), a.explainRoutes(), a.tokenExplainRoutes(), a.devicePasswordRoutes(), a.posixRoutes(), a.proxyRoutes(), a.roleRoutes(), a.groupRoutes(), a.invitationRoutes(), a.accessRequestRoutes(), a.scopeRoutes(), a.auditRoutes(), a.keyRoutes(),
 			a.apiKeyRoutes(), a.credentialRoutes(), a.siteRoutes(), a.siteProfileRoutes(), a.sitePeopleRoutes(), a.centerRoutes(), a.extensionRoutes(), a.siteAccountRoutes(), a.keyReplacementRoutes(),
 			a.doctorRoutes(), a.configurationRoutes(), a.infrastructureRoutes(), a.loadTestRoutes(),
-			a.clusterRoutes(), a.statRoutes(), a.analyticsRoutes(), a.settingRoutes(), a.lookRoutes(), a.providerRoutes(), a.samlRoutes(), a.listenerRoutes(), a.ldapRoutes(), a.linuxRoutes(), a.sshRoutes(), a.webhookRoutes(), a.backupRoutes(), a.appRoutes(), a.importStateRoutes(),
+			a.clusterRoutes(), a.statRoutes(), a.analyticsRoutes(), a.settingRoutes(), a.lookRoutes(), a.providerRoutes(), a.samlRoutes(), a.listenerRoutes(), a.ldapRoutes(), a.linuxRoutes(), a.sshRoutes(), a.webhookRoutes(), a.backupRoutes(), a.backupStatusRoutes(), a.appRoutes(), a.importStateRoutes(),
 		)),
 		// An import sends and reads as fast as it can.
 		engine.Group{Path: engine.BasePath + "/admin", Auth: engine.Bearer, BodyLimit: engine.MaxAdminBody, NoStore: true}.Of(a.importRoutes()),

@@ -23,6 +23,10 @@ func (a *API) backupRoutes() []engine.Route {
 				Text: "The archive contains password hashes, so encrypt it before you store it. The command `keystone backup create` " +
 					"does that for you. A node creates only one backup at a time. If the access token belongs to a user, that user must have logged in within the last ten minutes. " +
 					"If the download is interrupted, the archive is shorter than `Content-Length`. The request is recorded in the audit log.",
+				Query: []engine.Parameter{{
+					Name: "temporary", Schema: engine.Object{{"type", "boolean"}},
+					Text: "Set this to `true` if you won't keep the copy. It then doesn't count as a backup, and its audit event is `cluster.state_read`.",
+				}},
 				Media: contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
 			},
 		},
@@ -108,7 +112,14 @@ func (a *API) sendBackup(x *engine.Exchange, passphrase string) error {
 	if err != nil {
 		return err
 	}
-	if err := a.recordBackup(x, "cluster.backup_read"); err != nil {
+	event := "cluster.backup_read"
+	if x.Query("temporary") == "true" {
+		event = "cluster.state_read"
+	} else if a.Safekeeping != nil {
+		remote := !x.Operator
+		archive = &countedDownload{archive, size, func() { a.Safekeeping.Downloaded(remote) }}
+	}
+	if err := a.recordBackup(x, event); err != nil {
 		return errors.Join(err, archive.Close())
 	}
 	// The rest of x dies before the last byte is sent.

@@ -50,6 +50,7 @@ var rules = map[string]engine.Object{
 	"token_type_hint":                {{"examples", []any{"access_token", "refresh_token"}}},
 	"expires_in":                     count, "exp": count, "iat": count, "nbf": count, "sessions_terminated": count,
 
+	"SavedFile.kind":        {{"enum", []string{api.SavedKit, api.SavedBackup}}},
 	"client_type":           {{"enum", []string{"confidential", "public"}}},
 	"access_token_lifetime": count, "refresh_token_lifetime": count, "rate_limit_per_minute": count, "rate_limit_per_hour": count, "total_requests": count,
 	"CreateClientRequest.access_token_lifetime": {{"minimum", 0}, {"maximum", 86400}},
@@ -189,6 +190,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"Credential.type": "api_key", "Credential.title": "API key", "Credential.name": "Nightly export", "CredentialParty.kind": "user", "CredentialParty.name": "ada",
 	"SuspendedAPIKeys.warning": leftOut{}, "SuspendedAPIKeysRequest.ids": leftOut{}, "SuspendedAPIKeysRequest.all": true, "SessionsEnded.made_for_others": leftOut{},
 	"SSHKeyRequest.public_key": sampleSSHKey, "SSHKey.public_key": sampleSSHKey, "SSHCertificateRequest.public_key": sampleSSHKey, "SSHAuthority.public_key": sampleSSHKey,
+	"secret_fingerprint": "5f3a9c1e", "daily_folder": "/var/lib/keystone-backups/daily", "kit_outdated": "the cluster secret has changed",
 	"SSHKey.fingerprint": sampleSSHFingerprint, "SSHCertificate.fingerprint": sampleSSHFingerprint, "SSHAuthority.fingerprint": sampleSSHFingerprint,
 	"SSHKeyRequest.name": "Work laptop", "SSHKey.name": "Work laptop", "SSHKey.suspended": leftOut{}, "SSHKey.fed": leftOut{}, "ImportUser.ssh_keys": leftOut{},
 	"ImportRequest.former_posix": leftOut{}, "name_digests": []string{}, "ImportFormerPosix.numbers": []int{5001}, "ImportFormerPosix.is_group": false,

@@ -2,23 +2,27 @@ package node
 
 import (
 	"context"
+	"errors"
 	"io"
 	"math"
+	"sync"
 	"time"
 
+	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/disk/volume"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
+	"github.com/keystone-auth/keystone/internal/ops/safekeeping"
 	"github.com/keystone-auth/keystone/internal/state/audit"
 	"github.com/keystone-auth/keystone/store"
 )
 
 // startBackups makes what copies this node's state, asked or by a schedule.
-func (n *Node) startBackups(s secret.ClusterSecret, settings func() iam.Settings) {
-	n.backups = &backup.Source{
-		Store: n.store, Folder: n.folder.snapshotPath(), ClusterID: n.cluster.ClusterID, Secret: s,
-		Node: n.config.Name, Keystone: n.config.Version, Free: n.spareRoom, Now: n.cluster.Now,
-	}
+func (n *Node) startBackups(secrets func() []secret.ClusterSecret, settled func() bool, settings func() iam.Settings) {
+	n.backups = n.backupSource(secrets)
+	n.safekeeper = &safekeeper{node: n, ledger: safekeeping.OpenLedger(n.folder.path), settled: settled}
+	n.daily = n.dailyKeeper(secrets)
 	keeper := backup.NewKeeper(n.config.Backup, n.backups, func() bool { return n.cluster.Role() == "leader" }, n.config.Logger)
 	keeper.Proposer, keeper.Recorded = n.proposals, n.recordedBackup
 	keeper.Current = func() (backup.Schedule, error) {
@@ -27,8 +31,74 @@ func (n *Node) startBackups(s secret.ClusterSecret, settings func() iam.Settings
 		}
 		return backup.ScheduleOf(settings().Backups)
 	}
+	keeper.Outdated = func(backup.Kept) bool { return n.safekeeper.scheduledIsOutdated() }
+	keeper.Made = func(made backup.Meta) {
+		n.safekeeper.noteBackup(made.Index, volume.IsExternal(keeper.Folder, n.folder.path), safekeeping.Scheduled)
+	}
 	n.keeper.Store(keeper)
+	cluster.Offer(n.cluster, safekeepingPath, n.safekeeper.answer)
 	n.cluster.Lead(func(context.Context) { keeper.Wake() })
+}
+
+func (n *Node) backupSource(secrets func() []secret.ClusterSecret) *backup.Source {
+	return &backup.Source{
+		Store: n.store, Folder: n.folder.snapshotPath(), ClusterID: n.cluster.ClusterID, Secrets: secrets,
+		Node: n.config.Name, Keystone: n.config.Version, Free: n.spareRoom, Now: n.cluster.Now,
+	}
+}
+
+// dailyKeeper has a source of its own, so that it never makes the node refuse a backup that somebody asks for.
+func (n *Node) dailyKeeper(secrets func() []secret.ClusterSecret) *backup.Keeper {
+	keeper := backup.NewKeeper(backup.Schedule{}, n.backupSource(secrets), n.hasCurrentData, n.config.Logger)
+	keeper.Proposer = n.proposals
+	keeper.Current = func() (backup.Schedule, error) { return backup.Daily(n.config.DailyBackups, secrets()[0]), nil }
+	keeper.Outdated = n.safekeeper.dailyIsOutdated
+	keeper.Made = func(made backup.Meta) { n.safekeeper.noteBackup(made.Index, false) }
+	keeper.Free = func(folder string) int64 {
+		free, known := cluster.FreeBytes(folder)
+		if !known {
+			return math.MaxInt64
+		}
+		return int64(free) - int64(n.config.MinFree)
+	}
+	return keeper
+}
+
+// hasCurrentData tells whether the node has caught up with a cluster that is set up.
+func (n *Node) hasCurrentData() bool {
+	hasKeys := false
+	err := n.store.View(func(r *store.Reader) error {
+		hasKeys = len(r.Keys()) > 0
+		return nil
+	})
+	return err == nil && hasKeys && n.current.Load() && n.cluster.HasLease() && !n.cluster.Healing()
+}
+
+// wakeBackups makes a new backup at once if the latest one is outdated.
+func (n *Node) wakeBackups() {
+	if keeper := n.keeper.Load(); keeper != nil {
+		keeper.Wake()
+		n.daily.Wake()
+	}
+}
+
+// coverWithBackups is backup.Keeper.Cover for both schedules.
+func (n *Node) coverWithBackups(ctx context.Context, index uint64) error {
+	return errors.Join(n.keeper.Load().Cover(ctx, index), n.daily.Cover(ctx, index))
+}
+
+// eraseLocalCopies deletes the copies of the data that the node has made without being asked.
+func (n *Node) eraseLocalCopies() error {
+	return errors.Join(cluster.RemoveSpare(n.folder.path), backup.EraseDaily(n.config.DailyBackups))
+}
+
+// reportedKeeper is the one that metrics and the doctor describe. Daily backups must not hide that the operator's schedule fails.
+func (n *Node) reportedKeeper() *backup.Keeper {
+	keeper := n.keeper.Load()
+	if s, _ := keeper.Current(); s.Folder == "" && n.config.DailyBackups != "" {
+		return n.daily
+	}
+	return keeper
 }
 
 // recordedBackup tells whether the audit log shows that this cluster made a backup. Entries from before the current epoch don't
@@ -53,7 +123,7 @@ func (n *Node) recordedBackup(f backup.Kept) bool {
 
 // backupInterval is the time between scheduled backups, or 0 without a schedule.
 func (n *Node) backupInterval() time.Duration {
-	if s, _ := n.keeper.Load().Current(); s.Folder != "" { // the keeper logs what is wrong with it
+	if s, _ := n.reportedKeeper().Current(); s.Folder != "" { // the keeper logs what is wrong with it
 		return s.Every
 	}
 	return 0
@@ -73,7 +143,11 @@ func (n *Node) keepBackups(ctx context.Context) {
 	done := make(chan struct{}) // closed here alone
 	go func() {
 		defer close(done)
-		n.keeper.Load().Run(ctx)
+		var running sync.WaitGroup
+		running.Go(func() { n.keeper.Load().Run(ctx) })
+		running.Go(func() { n.daily.Run(ctx) })
+		running.Go(func() { n.safekeeper.keepInStep(ctx) })
+		running.Wait()
 	}()
 	n.endBackup = func() {
 		cancel()

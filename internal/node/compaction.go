@@ -38,6 +38,8 @@ func (n *Node) connectCompaction() {
 	s := n.compaction
 	s.State, s.Cluster, s.Audit, s.Name, s.Log = n.login.State, n.cluster, n.audit, n.config.Name, n.config.Logger
 	s.Free, s.WriteFile = n.spareRoom, atomicfile.WritePrivate
+	s.BackUp = n.coverWithBackups
+	s.Fingerprint = func() string { return n.safekeeper.present().Fingerprint }
 	s.Offer()
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/ops/doctor"
+	"github.com/keystone-auth/keystone/internal/ops/safekeeping"
 )
 
 // localFacts tells the doctor what is not in the replicated state.
@@ -30,11 +31,14 @@ func (n *Node) localFacts() doctor.Local {
 		facts.AwaitsCertificate = facts.CertificateUntil.IsZero()
 	}
 	facts.BackupEvery, facts.OwnBackups, facts.OwnMail = n.backupInterval(), c.Backup.Folder != "", c.Mail != nil || c.MailToLog
-	if made, _ := n.keeper.Load().Last(); made > 0 {
+	if made, _ := n.reportedKeeper().Last(); made > 0 {
 		facts.LastBackup = time.Unix(made, 0)
 	}
-	inventory := n.keeper.Load().Inventory()
-	facts.ForeignBackups, facts.FutureBackups, facts.TimeAhead = inventory.Foreign, inventory.Future, n.cluster.TimeAhead()
+	facts.Safekeeping = func() safekeeping.Standing { return n.safekeeper.standing(context.Background()) }
+	scheduled, daily := n.keeper.Load().Inventory(), n.daily.Inventory()
+	facts.ForeignBackups = slices.Concat(scheduled.Foreign, daily.Foreign)
+	facts.FutureBackups = slices.Concat(scheduled.Future, daily.Future)
+	facts.TimeAhead = n.cluster.TimeAhead()
 	facts.PendingSettings, facts.SharedKey = n.agreement.pendingSteps(facts.Mail), !c.SharedKey.IsZero()
 	return facts
 }

@@ -73,7 +73,7 @@ func (n *Node) recreateFilesIfEmptied() (err error) {
 	}
 	if err == nil {
 		err = errors.Join(cluster.RecreateLog(n.folder.path, n.config.Name, applied), os.RemoveAll(n.folder.snapshotPath()),
-			os.RemoveAll(n.folder.join(connectionsName)))
+			os.RemoveAll(n.folder.join(connectionsName)), n.eraseLocalCopies())
 	}
 	if err == nil {
 		err = atomicfile.WritePrivate(n.folder.join(emptiedName), []byte(emptiedMark(center)))

@@ -100,12 +100,16 @@ var remedyText = map[cluster.Remedy]string{
 func recoveryAdvice(c Config) string {
 	found, _ := Inspect(c) // without it, the advice is to restore
 	recoverCommand := "keystone cluster recover --data " + c.DataDir
-	if found.LastIndex > 0 && len(found.Missing) == 0 {
-		return fmt.Sprintf("Check the disk, then run \"%s\". This recovers all changes that the node can still read, up to Raft log entry %d. Any later changes are lost", recoverCommand, found.LastIndex)
-	}
 	file, note := "BACKUP", ". BACKUP is the path of your backup file"
-	if latest, ok := backup.Latest(c.Backup.Folder, found.ClusterID); ok {
-		file, note = filepath.Join(c.Backup.Folder, latest.Name), ""
+	var backedUp uint64
+	for _, folder := range []string{c.Backup.Folder, c.DailyBackups} {
+		if latest, ok := backup.Latest(folder, found.ClusterID); ok && latest.Index >= backedUp {
+			file, note = filepath.Join(folder, latest.Name), ""
+			backedUp = latest.Index
+		}
+	}
+	if found.LastIndex > 0 && found.LastIndex >= backedUp && len(found.Missing) == 0 {
+		return fmt.Sprintf("Check the disk, then run \"%s\". This recovers all changes that the node can still read, up to Raft log entry %d. Any later changes are lost", recoverCommand, found.LastIndex)
 	}
 	if found.LastIndex > 0 {
 		return fmt.Sprintf("Check the disk, then run \"%s --with %s\"%s. The command combines your latest backup with the changes that the node can still read",

@@ -152,7 +152,7 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 		return
 	}
 	f := figures{cluster: c.node.cluster.Stats(), store: state, outbox: c.node.outbox.Stats()}
-	f.backupMade, f.backupVerified = c.node.keeper.Load().Last()
+	f.backupMade, f.backupVerified = c.node.reportedKeeper().Last()
 	f.scrubbed, f.damagedCopies, f.healing = c.node.scrubbed.Load(), len(c.node.cluster.DamagedCopies()), c.node.cluster.Healing()
 	f.certificateExpires = c.node.certificateExpires()
 	for _, s := range samples {

@@ -95,6 +95,10 @@ type Config struct {
 	Languages      string          // folder with more languages for the hosted pages; "" = none
 
 	Backup backup.Schedule // of backups that are made unasked
+	// DailyBackups is the folder of this node's own backups; "" = it makes none.
+	DailyBackups string
+	// KitSettings returns the node's settings for a recovery kit, and a digest that changes when the kit is outdated. It may be nil.
+	KitSettings func() (values map[string]string, digest string)
 
 	ApplyFile  string // that is applied at each start; "" = none
 	ApplyPrune bool   // deletes what its lists leave out
@@ -179,6 +183,8 @@ type Node struct {
 	web        *outbound.Client // for requests to servers that administrators chose
 	strangers  *outbound.Client // for requests to all other servers
 	backups    *backup.Source
+	daily      *backup.Keeper
+	safekeeper *safekeeper
 	compaction *compaction.Service
 	keeper     atomic.Pointer[backup.Keeper] // nil while the first entries are applied
 	endBackup  func()                        // ends the scheduled backups
@@ -318,7 +324,8 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	n.notifyApplications(memory)
 	n.count()
 	n.manageCertificate(sealer)
-	n.startBackups(clusterSecret, memory.Settings)
+	secrets := append([]secret.ClusterSecret{clusterSecret}, c.Previous...)
+	n.startBackups(func() []secret.ClusterSecret { return secrets }, duties.SecretSettled, memory.Settings)
 	n.server = n.api(memory, sealer, secret.NewWebSealer(clusterSecret, c.Previous...), duties)
 	n.recordUses(ctx)
 	n.shareSigned(ctx, memory)
@@ -345,9 +352,9 @@ func (n *Node) committed(memory *view.View) func([]store.Change) {
 			case iam.Settings:
 				n.protocols.wake()
 				n.agreement.tell()
-				if keeper := n.keeper.Load(); keeper != nil {
-					keeper.Wake()
-				}
+				n.wakeBackups()
+			case iam.KeyReplacement:
+				n.wakeBackups()
 			case iam.Center:
 				n.noticeEmptied(row)
 			case iam.AuditEntry:

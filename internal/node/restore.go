@@ -21,6 +21,8 @@ func Restore(c Config, file string, keys backup.Keys, newCluster bool) (backup.R
 // RestoreOptions are as in backup.Restore.
 type RestoreOptions struct {
 	NewCluster, ResetFutureDates bool
+	// Kit is the recovery kit that the secret came from, or nil.
+	Kit *backup.Kit
 }
 
 // RestoreWith is Restore with all options.
@@ -57,7 +59,10 @@ func RestoreWith(c Config, file string, keys backup.Keys, o RestoreOptions) (out
 			return f.keepSecret(clusterSecret)
 		},
 	}
-	return r.Run()
+	if out, err = r.Run(); err != nil || o.Kit == nil {
+		return out, err
+	}
+	return out, noteRestoredKit(f.path, o.Kit, out.Meta)
 }
 
 // Begin makes a data folder, which must be empty, that of the first and only node of a new cluster, and returns

@@ -26,3 +26,8 @@ func (s ClusterSecret) SignedBackup(digest, signature []byte) bool {
 func (s ClusterSecret) Fingerprint() string {
 	return hex.EncodeToString(expand(s.key(), labelFingerprint, fingerprintBytes))
 }
+
+// BackupKey is the X25519 private key of the daily backups.
+func (s ClusterSecret) BackupKey() []byte {
+	return expand(s.key(), "keystone backup encryption v1", 32)
+}

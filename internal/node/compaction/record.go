@@ -17,8 +17,9 @@ type record struct {
 	Since       iam.Time `json:"since"`
 	Index       uint64   `json:"index"`
 	BytesBefore int64    `json:"bytes_before,omitempty"`
-	BytesAfter  int64    `json:"bytes_after,omitempty"` // 0: there was no compaction yet
-	Error       string   `json:"error,omitempty"`       // of the last attempt
+	BytesAfter  int64    `json:"bytes_after,omitempty"`  // 0: there was no compaction yet
+	Error       string   `json:"error,omitempty"`        // of the last attempt
+	SpareSecret string   `json:"spare_secret,omitempty"` // the fingerprint of the cluster secret that the spare state file needs
 	Pending     order    `json:"pending,omitzero"`
 	// Unwanted are the copies that existed when an administrator asked to delete them. A repair or a recovery may set more aside
 	// before the order is carried out, and those must stay.

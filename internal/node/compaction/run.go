@@ -128,6 +128,9 @@ func (s *Service) compact(ctx context.Context, o order) (done record, err error)
 		return done, fmt.Errorf("cannot rewrite the state file: %w", err)
 	}
 	s.percent.Store(99)
+	if err := s.keepMeansOfRepair(ctx, firstEntry); err != nil {
+		return done, err
+	}
 	if err := s.Cluster.CompactLog(firstEntry, proceed); err != nil {
 		return done, fmt.Errorf("cannot rewrite the Raft log: %w", err)
 	}
@@ -200,6 +203,9 @@ func (s *Service) checkSpace(now sizes, keepsLog bool) error {
 	needed := max(0, now.live)
 	if keepsLog {
 		needed = max(needed, now.log)
+	}
+	if s.alone() && !s.hasSpare() { // the first spare takes its room for good
+		needed += max(0, 2*now.live-now.state)
 	}
 	needed += needed/8 + 4*mib // new pages are not filled to the brim, and changes continue
 	if free := s.Free(); free < uint64(needed) {

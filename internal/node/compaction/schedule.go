@@ -41,12 +41,17 @@ type Service struct {
 	Free func() uint64
 	// WriteFile replaces a file in one step.
 	WriteFile func(path string, data []byte) error
+	// BackUp makes sure that the latest automatic backups, if there are any, contain a log entry.
+	BackUp func(ctx context.Context, index uint64) error
+	// Fingerprint is that of the cluster secret, or empty while the secret is being changed.
+	Fingerprint func() string
 
 	updating                 sync.Mutex
 	record                   atomic.Pointer[record]
 	wake                     chan struct{}
 	queued, running, overdue atomic.Bool
 	percent                  atomic.Int64
+	nextSpareCheck           time.Time // only Run uses it
 	failedAt                 time.Time // on the monotonic clock; only Run uses it
 }
 
@@ -73,6 +78,7 @@ func (s *Service) Status() *api.Compaction {
 
 // Run compacts whenever that is due or requested, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
+	s.nextSpareCheck = time.Now().Add(spareCheckEvery)
 	for {
 		pause := lookEvery
 		hasWork := s.EveryDays > 0 || s.record.Load().Pending.Index != 0
@@ -80,6 +86,9 @@ func (s *Service) Run(ctx context.Context) {
 			pause = shortPause
 		} else if err := s.round(ctx); err != nil && ctx.Err() == nil {
 			s.Log.Error("cannot erase deleted data from this node's files", "error", err)
+		}
+		if err := s.maintainSpare(); err != nil && ctx.Err() == nil {
+			s.Log.Error("cannot write the spare copy from which this single node repairs damaged data", "error", err)
 		}
 		select {
 		case <-ctx.Done():

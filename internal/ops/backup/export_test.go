@@ -12,3 +12,6 @@ func (k *Keeper) Round(ctx context.Context) time.Duration { return k.round(ctx) 
 
 // ParseName reads the name of a scheduled backup.
 var ParseName = parseName
+
+// ParseKit reads the content of a decrypted kit.
+var ParseKit = parseKit

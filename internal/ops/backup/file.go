@@ -17,19 +17,58 @@ import (
 // archive came, its sum was right, and it is on disk for good; after an error nothing is left of it. One that
 // exists is replaced where that is allowed, and never touched otherwise.
 func Keep(path string, l Lock, replace bool, fetch func(io.Writer) error) (meta Meta, err error) {
+	return keepChecked(path, l, replace, fetch, func(string) error { return nil })
+}
+
+// keepChecked is Keep with a check that the finished file must pass before it gets its name.
+func keepChecked(path string, l Lock, replace bool, fetch func(io.Writer) error, check func(path string) error) (meta Meta, err error) {
+	err = writeWhole(path, replace, func(file *os.File) (err error) {
+		if meta, err = fill(file, l, fetch); err != nil {
+			return err
+		}
+		return check(file.Name())
+	})
+	if errors.As(err, new(*fs.PathError)) {
+		err = fmt.Errorf("the backup cannot be written: %w", err)
+	}
+	return meta, err
+}
+
+// writeWhole creates a private file that gets its name only if write succeeds. write must sync the file.
+func writeWhole(path string, replace bool, write func(*os.File) error) error {
 	if _, err := os.Lstat(path); err == nil && !replace {
-		return meta, errExists(path)
+		return errExists(path)
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // mode 0600
+	if err == nil {
+		defer func() { _ = os.Remove(file.Name()) }()
+		err = errors.Join(write(file), file.Close())
+	}
+	if err == nil {
+		err = give(file.Name(), path, replace)
+	}
+	if first, ok := errors.AsType[*fs.PathError](err); ok && store.IsFull(first) { // each later step repeats the error
+		return fmt.Errorf("%s does not fit on its disk (%w): free some space, or use another disk", path, first)
+	}
+	return err
+}
+
+// CopyInto copies a backup file into a folder, under the name of a scheduled backup, and returns the new path. The copy gets that
+// name only if it passes the check.
+func CopyInto(folder, from string, meta Meta, check func(path string) error) (string, error) {
+	source, err := os.Open(from)
 	if err != nil {
-		return meta, fmt.Errorf("the backup cannot be written: %w", err)
+		return "", err
 	}
-	defer func() { _ = os.Remove(file.Name()) }() // nothing, once it has its name
-	meta, err = fill(file, l, fetch)
-	if err = errors.Join(err, file.Close()); err != nil {
-		return meta, err
-	}
-	return meta, give(file.Name(), path, replace)
+	defer source.Close()
+	path := filepath.Join(folder, nameOf(meta))
+	return path, writeWhole(path, true, func(file *os.File) error { // a file of this name has the same data
+		_, err := io.Copy(file, source)
+		if err = errors.Join(err, file.Sync()); err != nil {
+			return err
+		}
+		return check(file.Name())
+	})
 }
 
 func errExists(path string) error {
@@ -73,14 +112,16 @@ func give(from, to string, replace bool) error {
 	var err error
 	if replace {
 		err = os.Rename(from, to)
-	} else {
-		err = os.Link(from, to)
+	} else if err = os.Link(from, to); err != nil {
+		if _, absent := os.Lstat(to); errors.Is(absent, fs.ErrNotExist) { // FAT, as on most sticks, has no links
+			err = os.Rename(from, to)
+		}
 	}
 	if errors.Is(err, fs.ErrExist) {
 		return errExists(to)
 	}
 	if err != nil {
-		return fmt.Errorf("the backup file cannot be renamed to its final name: %w", err)
+		return fmt.Errorf("the file cannot be renamed to its final name: %w", err)
 	}
 	return store.SyncDir(filepath.Dir(to))
 }

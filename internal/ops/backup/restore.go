@@ -41,6 +41,9 @@ type Restore struct {
 	Place func() error
 }
 
+// ErrSecretDiffers is part of the error of a restore that lacks the backup's cluster secret.
+var ErrSecretDiffers = errors.New("secret differs from this node's secret")
+
 // Restored is what came of a Restore.
 type Restored struct {
 	Report
@@ -59,16 +62,12 @@ func (r *Restore) Run() (out Restored, err error) {
 		return out, err
 	}
 	defer func() { _ = u.Remove() }() // nothing, once it has its place
-	out.Report = Report{Meta: u.Meta, Encrypted: u.need != NeedNothing}
-	if out.Signature, err = u.signature(append([]secret.ClusterSecret{r.Secret}, r.Previous...)); err != nil {
+	if out.Report, err = u.examine(append([]secret.ClusterSecret{r.Secret}, r.Previous...)); err != nil {
 		return out, err
 	}
 	if out.Signature != SignatureGood && !r.NewCluster {
-		return out, fmt.Errorf("the backup %s belongs to cluster %s, whose secret differs from this node's secret. Nothing was changed. Put that cluster's secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. "+
-			"If the secret is lost, add --force-new-cluster. That creates a new cluster, and you lose encrypted data, such as authenticator apps and the mail server's password", r.File, u.Meta.ClusterID)
-	}
-	if err := u.Prove(); err != nil {
-		return out, err
+		return out, fmt.Errorf("the backup %s belongs to cluster %s, whose %w. Nothing was changed. Put that cluster's secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. "+
+			"If the secret is lost, add --force-new-cluster. That creates a new cluster, and you lose encrypted data, such as authenticator apps and the mail server's password", r.File, u.Meta.ClusterID, ErrSecretDiffers)
 	}
 	if out.NewClusterID = u.Meta.ClusterID; r.NewCluster {
 		out.NewClusterID = iam.NewID().String()

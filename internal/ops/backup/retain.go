@@ -60,6 +60,8 @@ func (o owner) made(f Kept) bool {
 type Inventory struct {
 	Foreign []string // names of backups that this cluster cannot prove to be its own
 	Future  []string // names of its own backups that are dated in the future
+
+	earlier []Kept // daily backups from before a restore or a recovery
 }
 
 // takeInventory returns this cluster's backups, those with the most recent data first. The log index decides, because a clock that
@@ -76,6 +78,8 @@ func (k *Keeper) takeInventory() (own []Kept, rest Inventory, err error) {
 	var future []Kept
 	for _, f := range all {
 		switch {
+		case !o.made(f) && k.daily && k.keys().Opens(filepath.Join(k.Folder, f.Name)):
+			rest.earlier = append(rest.earlier, f)
 		case !o.made(f):
 			rest.Foreign = append(rest.Foreign, f.Name)
 		case k.inFuture(f):

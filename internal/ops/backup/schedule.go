@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +24,8 @@ type Schedule struct {
 	Every  time.Duration
 	Keep   int // of those that it has made, the latest
 	Lock   Lock
+
+	daily bool // see Daily
 }
 
 // ScheduleOf returns the schedule that the cluster has set.
@@ -55,8 +59,8 @@ const EventMade = "cluster.backup_made"
 // RecordedWithin is how long after its date a backup is expected to be finished and in the audit log.
 const RecordedWithin = time.Hour
 
-// Keeper makes backups by a schedule, on whichever node leads. Each is proven before it is encrypted: the
-// keys that open it are not on the node.
+// Keeper makes backups by a schedule, while Leads is true. If it has the key, it opens each finished file as a restore would.
+// Otherwise it checks the data before it encrypts them.
 type Keeper struct {
 	Schedule
 	// Current returns the schedule before each round, where it can change. Nil: it does not.
@@ -69,10 +73,19 @@ type Keeper struct {
 	Proposer fsm.Proposer
 	// Recorded tells whether this cluster's audit log says that it made a backup whose name has no cluster ID. Nil: it made none.
 	Recorded func(Kept) bool
+	// Outdated tells whether the latest backup must be followed by a new one at once, as after a change of keys. It may be nil.
+	Outdated func(Kept) bool
+	// Made is told of each new backup. It may be nil.
+	Made func(Meta)
+	// Free returns how many bytes daily backups may still take in a folder. It is negative if the node itself lacks room.
+	Free func(folder string) int64
 
 	searched       map[string]bool // what Recorded said, by name
 	inventory      atomic.Pointer[Inventory]
-	last, verified atomic.Int64  // in seconds since 1970; 0: none
+	last, verified atomic.Int64           // in seconds since 1970; 0: none
+	problem        atomic.Pointer[string] // a copy of said for other goroutines
+	opened         openedBackup
+	requests       chan coverRequest
 	said           string        // the last complaint, which is made once
 	wake           chan struct{} // this node leads from now on
 }
@@ -80,7 +93,16 @@ type Keeper struct {
 // NewKeeper returns a Keeper that does nothing yet.
 func NewKeeper(s Schedule, source *Source, leads func() bool, log *slog.Logger) *Keeper {
 	now := func() time.Time { return source.Now().Std() }
-	return &Keeper{Schedule: s, Source: source, Leads: leads, Now: now, Log: log, searched: map[string]bool{}, wake: make(chan struct{}, 1)}
+	return &Keeper{
+		Schedule: s,
+		Source:   source,
+		Leads:    leads,
+		Now:      now,
+		Log:      log,
+		searched: map[string]bool{},
+		requests: make(chan coverRequest),
+		wake:     make(chan struct{}, 1),
+	}
 }
 
 // Wake has it look at once, for a node that has begun to lead or whose schedule has changed.
@@ -111,6 +133,8 @@ func (k *Keeper) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-k.wake:
+		case request := <-k.requests:
+			request.done <- k.cover(ctx, request.index)
 		case <-time.After(pause):
 		}
 	}
@@ -125,6 +149,15 @@ func (k *Keeper) round(ctx context.Context) time.Duration {
 		var err error
 		if k.Schedule, err = k.Current(); err != nil || k.Folder == "" {
 			k.inventory.Store(nil)
+			k.tell(err)
+			return lookEvery
+		}
+	}
+	if k.daily {
+		if !k.Leads() {
+			return time.Second
+		}
+		if err := k.tidyDaily(); err != nil {
 			k.tell(err)
 			return lookEvery
 		}
@@ -155,7 +188,11 @@ func (k *Keeper) tell(err error) {
 		k.said = err.Error()
 		k.Log.Error("a scheduled backup failed and is retried every minute", "folder", k.Folder, "error", err)
 	}
+	k.problem.Store(new(k.said))
 }
+
+// Problem says why the last attempt has failed, or is empty.
+func (k *Keeper) Problem() string { return *cmp.Or(k.problem.Load(), new("")) }
 
 // due looks for this cluster's latest backup, and says in how long the next one is to be made.
 func (k *Keeper) due() (time.Duration, error) {
@@ -168,25 +205,46 @@ func (k *Keeper) due() (time.Duration, error) {
 		if k.inFuture(f) {
 			continue // it would put all others off for as long
 		}
+		if k.daily && !k.stillRestores(f) {
+			return 0, nil
+		}
 		k.last.Store(f.Created.Unix())
 		k.verified.Store(f.Verified.Unix())
+		if k.Outdated != nil && k.Outdated(f) {
+			return 0, nil
+		}
 		return f.Created.Add(k.Every).Sub(k.Now()), nil
 	}
 	return 0, nil
 }
 
 func (k *Keeper) make(ctx context.Context) error {
-	a, err := k.Source.OpenProven()
+	if k.daily {
+		if err := k.makeRoomForNext(); err != nil {
+			return err
+		}
+	}
+	canOpen := k.daily || !k.Lock.Sealed()
+	a, err := k.Source.start(!canOpen)
 	if err != nil {
 		return err
 	}
 	path := filepath.Join(k.Folder, nameOf(a.Meta))
-	meta, err := Keep(path, k.Lock, false, func(w io.Writer) error {
+	closeArchive := sync.OnceValue(a.Close)
+	meta, err := keepChecked(path, k.Lock, false, func(w io.Writer) error {
 		_, err := io.Copy(w, &interruptible{ctx, a})
-		return err
+		return errors.Join(err, closeArchive()) // the check needs the room
+	}, func(written string) error {
+		if !canOpen {
+			return nil
+		}
+		return k.open(written)
 	})
-	if err = errors.Join(err, a.Close()); err != nil {
+	if err = errors.Join(err, closeArchive()); err != nil {
 		return err
+	}
+	if k.Made != nil {
+		k.Made(meta)
 	}
 	k.Log.Info("backup created", "file", path, "index", meta.Index)
 	if k.Proposer != nil {

@@ -18,7 +18,7 @@ type Source struct {
 	Store     *store.Store
 	Folder    string // for the copies under way, on a disk of this node
 	ClusterID func() string
-	Secret    secret.ClusterSecret
+	Secrets   func() []secret.ClusterSecret // the current one first
 	Now       func() iam.Time
 	Node      string
 	Keystone  string // the version of the program
@@ -34,10 +34,7 @@ type Source struct {
 // An *iam.Error says that this node makes none now.
 func (s *Source) Open() (*Archive, error) { return s.start(false) }
 
-// OpenProven is Open for a copy that passes Check before anybody reads it, which takes seconds for a million
-// rows.
-func (s *Source) OpenProven() (*Archive, error) { return s.start(true) }
-
+// start is Open. With prove, the copy passes Check before anybody reads it, which takes seconds for a million rows.
 func (s *Source) start(prove bool) (*Archive, error) {
 	if !s.busy.TryLock() {
 		refusal := iam.Errorf(iam.RateLimitExceeded, "This node is already making a backup. Wait until it is done, or request the backup from another node.")
@@ -101,11 +98,12 @@ func (s *Source) fill(file *os.File, prove bool) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
+	signer := s.Secrets()[0]
 	return newArchive(Meta{
 		Format: Format, Created: created, Keystone: s.Keystone, Node: s.Node, ClusterID: s.ClusterID(),
-		Fingerprint: s.Secret.Fingerprint(), Index: state.Index, Term: state.Term, Epoch: epoch.Number,
+		Fingerprint: signer.Fingerprint(), Index: state.Index, Term: state.Term, Epoch: epoch.Number,
 		StateFormat: state.Format, StateVersion: max(1, state.Needs), StateHash: hexed(state.Hash), Rows: state.Rows, Bytes: size,
-	}, file, s.Secret)
+	}, file, signer)
 }
 
 // inspect reads what a copy alone tells, and proves it where that is wanted.

@@ -22,7 +22,7 @@ func newSource(t *testing.T, signer secret.ClusterSecret) *backup.Source {
 	state := teststate.New(t)
 	return &backup.Source{
 		Now:   iam.Now,
-		Store: state.Store, Folder: t.TempDir(), Secret: signer, Node: "node-1", Keystone: "test",
+		Store: state.Store, Folder: t.TempDir(), Secrets: func() []secret.ClusterSecret { return []secret.ClusterSecret{signer} }, Node: "node-1", Keystone: "test",
 		ClusterID: func() string { return "the-cluster" },
 	}
 }
@@ -139,7 +139,7 @@ func TestDamagedArchives(t *testing.T) {
 	bad := bytes.Clone(good)
 	bad[len(bad)-1] ^= 1
 	u, err := backup.Unpack(bytes.NewReader(bad), t.TempDir())
-	if err != nil || u.SignedBy(s.Secret) {
+	if err != nil || u.SignedBy(s.Secrets()[0]) {
 		t.Errorf("a changed signature counts: %v", err)
 	}
 	if _, err := backup.Unpack(bytes.NewReader(good), filepath.Join(t.TempDir(), "missing")); err == nil {

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -33,11 +35,55 @@ func Verify(path string, k Keys, folder string, secrets ...secret.ClusterSecret)
 		return r, err
 	}
 	defer func() { err = errors.Join(err, u.Remove()) }()
+	return u.examine(secrets)
+}
+
+// examine makes the checks that Verify and a restore share. A backup from the middle of a change of the cluster secret may be signed
+// with one secret and have keys that need the other. Unless both are given, it counts as another cluster's.
+func (u *Unpacked) examine(secrets []secret.ClusterSecret) (r Report, err error) {
 	r = Report{Meta: u.Meta, Encrypted: u.need != NeedNothing}
 	if r.Signature, err = u.signature(secrets); err != nil {
 		return r, err
 	}
-	return r, u.Prove()
+	if err := u.Prove(); err != nil || r.Signature != SignatureGood {
+		return r, err
+	}
+	s, err := store.OpenReadOnly(u.Path)
+	if err != nil {
+		return r, err
+	}
+	err = s.View(func(reader *store.Reader) error {
+		if needsOtherSecret(reader, secret.NewSealer(secrets[0], secrets[1:]...)) {
+			r.Signature = SignatureForeign
+		}
+		return nil
+	})
+	return r, errors.Join(err, s.Close())
+}
+
+func needsOtherSecret(r *store.Reader, sealer *secret.Sealer) bool {
+	for _, key := range r.Keys() {
+		if _, err := sealer.Open(key.Sealed, []byte(key.ID)); errors.Is(err, secret.ErrOtherSecret) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(r.DataKeys(), func(key iam.DataKey) bool {
+		_, err := sealer.OpenDataKey(key)
+		return errors.Is(err, secret.ErrOtherSecret)
+	})
+}
+
+// ErrOtherSecret is of an undamaged backup that a restore would refuse.
+var ErrOtherSecret = errors.New("the backup is undamaged, but it can't be restored with this cluster secret. " +
+	"It comes from another cluster, or the secret was changed in between. Use the recovery kit or the secret from the time of the backup, or create a new backup")
+
+// VerifyRestores is Verify, but fails if a restore would refuse the secrets.
+func VerifyRestores(path string, k Keys, folder string, secrets ...secret.ClusterSecret) (Report, error) {
+	r, err := Verify(path, k, folder, secrets...)
+	if err == nil && r.Signature == SignatureForeign {
+		err = ErrOtherSecret
+	}
+	return r, err
 }
 
 func unpackFile(path string, k Keys, folder string) (*Unpacked, error) {

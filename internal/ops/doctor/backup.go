@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,6 +16,8 @@ const (
 	// searchedAtOnce bounds the audit entries that one examination reads.
 	searchedAtOnce = 100_000
 )
+
+var backupEvents = []string{"cluster.backup_made", "cluster.backup_read", "cluster.backup_copied"}
 
 // backupSearch finds the last backup in the audit log, which has no index. It remembers what it has read, so a long log is read once,
 // in several examinations.
@@ -36,7 +39,7 @@ func (s *backupSearch) latest(r *store.Reader) (last, since time.Time) {
 		r.WalkAudit(from, true, func(e iam.AuditEntry) bool {
 			reached, at = e.Sequence, e.At.Std()
 			budget--
-			if (e.Type == "cluster.backup_made" || e.Type == "cluster.backup_read") && e.Result == iam.AuditSuccess {
+			if slices.Contains(backupEvents, e.Type) && e.Result == iam.AuditSuccess {
 				s.last, budget = at, 0
 			}
 			return budget > 0 && reached > downTo

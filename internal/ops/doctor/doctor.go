@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/ops/safekeeping"
 	"github.com/keystone-auth/keystone/internal/state/view"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -45,6 +46,8 @@ type Local struct {
 	LastBackup  time.Time     // in the folder of the schedule
 	// ForeignBackups are the files in that folder that this cluster did not make, and FutureBackups its own with a future date.
 	ForeignBackups, FutureBackups []string
+	// Safekeeping asks all nodes, and may be nil.
+	Safekeeping func() safekeeping.Standing
 
 	TimeAhead time.Duration // of a clock that was set back, while the node's time runs at half speed
 
@@ -130,6 +133,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 		e.checkSite(r)
 		return nil
 	})
+	e.checkSafekeeping()
 	findings := []api.Finding{}
 	for _, text := range texts {
 		if f, found := e.found[text.code]; found {

@@ -18,7 +18,22 @@ const shortestPassphrase = 12
 
 // PassphraseFrom reads the passphrase of a backup from a file, the environment or the terminal. A new one is
 // asked for twice: mistyped, it would lock everybody out.
-func PassphraseFrom(cmd *cobra.Command, file string, fresh bool) (passphrase string, err error) {
+func PassphraseFrom(cmd *cobra.Command, file string, fresh bool) (string, error) {
+	missing := "the backup is encrypted with a passphrase: give it with --passphrase-file or " + PassphraseVariable
+	if fresh {
+		missing = "choose how to encrypt the backup: give a public key with --recipient, give a passphrase with --passphrase-file or " + PassphraseVariable + ", or use --plain for no encryption"
+	}
+	return passphraseOf(cmd, "backup", missing, file, fresh)
+}
+
+// KitPassphraseFrom is PassphraseFrom for a recovery kit.
+func KitPassphraseFrom(cmd *cobra.Command, file string, fresh bool) (string, error) {
+	const missing = "a recovery kit needs a passphrase: run the command at a terminal, or give it with --passphrase-file or " + PassphraseVariable
+	return passphraseOf(cmd, "recovery kit", missing, file, fresh)
+}
+
+// passphraseOf fails with the message missing if there is nobody to ask.
+func passphraseOf(cmd *cobra.Command, what, missing, file string, fresh bool) (passphrase string, err error) {
 	switch given := os.Getenv(PassphraseVariable); {
 	case file != "":
 		if passphrase, err = LineFrom(file, cmd.InOrStdin()); err != nil {
@@ -27,23 +42,20 @@ func PassphraseFrom(cmd *cobra.Command, file string, fresh bool) (passphrase str
 	case given != "":
 		passphrase = given
 	default:
-		if passphrase, err = askPassphrase(cmd, fresh); err != nil {
+		if passphrase, err = askPassphrase(cmd, what, missing, fresh); err != nil {
 			return "", err
 		}
 	}
 	if fresh && len(passphrase) < shortestPassphrase {
-		return "", fmt.Errorf("a passphrase needs at least %d characters, because anybody who has the backup can try any number of guesses", shortestPassphrase)
+		return "", fmt.Errorf("a passphrase needs at least %d characters, because anybody who has the %s can try any number of guesses", shortestPassphrase, what)
 	}
 	return passphrase, nil
 }
 
-func askPassphrase(cmd *cobra.Command, fresh bool) (string, error) {
+func askPassphrase(cmd *cobra.Command, what, missing string, fresh bool) (string, error) {
 	terminal, isFile := cmd.InOrStdin().(*os.File)
 	if !isFile || !term.IsTerminal(int(terminal.Fd())) {
-		if fresh {
-			return "", errors.New("choose how to encrypt the backup: give a public key with --recipient, give a passphrase with --passphrase-file or " + PassphraseVariable + ", or use --plain for no encryption")
-		}
-		return "", errors.New("the backup is encrypted with a passphrase: give it with --passphrase-file or " + PassphraseVariable)
+		return "", errors.New(missing)
 	}
 	ask := func(prompt string) (string, error) {
 		fmt.Fprint(cmd.ErrOrStderr(), prompt)
@@ -51,7 +63,7 @@ func askPassphrase(cmd *cobra.Command, fresh bool) (string, error) {
 		fmt.Fprintln(cmd.ErrOrStderr())
 		return string(text), err
 	}
-	passphrase, err := ask("Passphrase of the backup: ")
+	passphrase, err := ask("Passphrase of the " + what + ": ")
 	if err != nil || !fresh {
 		return passphrase, err
 	}

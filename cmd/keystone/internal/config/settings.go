@@ -280,7 +280,7 @@ var Settings = []Setting{
 	},
 	hashNiceness(), memoryLimit(), nodesOnMachine(), maxConnections(), maxConnectionsPerAddress(),
 	applyFile(), applyPrune(),
-	backupFolder(), backupEvery(), backupKeep(), backupRecipients(),
+	dailyBackupFolder(), backupFolder(), backupEvery(), backupKeep(), backupRecipients(),
 	DatabaseURL(),
 }
 

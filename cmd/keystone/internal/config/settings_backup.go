@@ -14,6 +14,16 @@ import (
 // plainBackups in place of recipients asks for backups that are not encrypted.
 const plainBackups = "plain"
 
+// PackagedDailyBackups lies in a folder that the systemd service may write to.
+const PackagedDailyBackups = "/var/lib/keystone-backups/daily"
+
+func dailyBackupFolder() Setting {
+	return Setting{
+		Env: "KEYSTONE_DAILY_BACKUP_DIR", Doc: "folder, for this node alone, in which it keeps its last 14 daily backups. The cluster secret or the recovery kit decrypts them (default: none; keystone init sets it)",
+		Set: text(func(c *Config) *string { return &c.Node.DailyBackups }, nil),
+	}
+}
+
 func backupFolder() Setting {
 	return Setting{
 		Env: "KEYSTONE_BACKUP_DIR", Doc: "folder for scheduled backups (default: no scheduled backups). Set it on every node, because whichever node is the leader makes the backups. The folder can be shared or local",

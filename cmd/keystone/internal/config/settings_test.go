@@ -46,6 +46,7 @@ var samples = map[string]struct{ good, bad []string }{
 	"KEYSTONE_AUDIT_KEEP_COUNT":       {[]string{"0", "1000000000"}, []string{"-1", "1000000001", "many"}},
 	"KEYSTONE_APPLY":                  {good: []string{"/etc/keystone/cluster.yaml"}},
 	"KEYSTONE_APPLY_PRUNE":            {[]string{"true", "false"}, []string{"maybe"}},
+	"KEYSTONE_DAILY_BACKUP_DIR":       {good: []string{"/var/lib/keystone-backups/daily"}},
 	"KEYSTONE_BACKUP_DIR":             {good: []string{"/var/backups/keystone"}},
 	"KEYSTONE_BACKUP_EVERY":           {[]string{"1m", "24h", "8760h"}, []string{"59s", "8761h", "daily"}},
 	"KEYSTONE_BACKUP_KEEP":            {[]string{"1", "10000"}, []string{"0", "10001", "all"}},

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -97,6 +98,14 @@ func (f Sources) Find(s Setting) (Value, error) {
 		return Value{e.Text, e.name, fromFile}, nil
 	}
 	return Value{s.Std, s.Env, fromDefault}, nil
+}
+
+// SecretPath returns the file from which Find reads a secret, or "" if the secret is given directly.
+func (f Sources) SecretPath(s Setting) string {
+	if f.Env[s.Env] != "" {
+		return ""
+	}
+	return cmp.Or(typed.Line(f.Env[s.Env+"_FILE"]), f.File[s.Key()].Text)
 }
 
 // LongestSecret is more than any key or list of keys needs, and less than a file that was named by

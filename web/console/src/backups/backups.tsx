@@ -39,7 +39,7 @@ async function take() {
 	}
 	return (
 		<Note tone="good">
-			<p>Your browser is downloading the backup. Save the passphrase below, because it is shown only now. To restore the backup, you need this passphrase and the cluster secret. Store both separately from the backup file.</p>
+			<p>Your browser is downloading the backup. Save the passphrase below, because it is shown only now. To restore the backup, you need this passphrase and the recovery kit. Store both separately from the backup file.</p>
 			<Secret text={secret} label="Passphrase" />
 		</Note>
 	);
@@ -63,10 +63,34 @@ export function Backups() {
 					</div>
 				</section>
 			)}
+			{may("admin:backup") && <RecoveryKit />}
 			{may("admin:cluster") && <Schedule />}
 			{may("admin:cluster") && <SuspendedKeys />}
 			{may("read:audit") && <Made />}
 		</>
+	);
+}
+
+function RecoveryKit() {
+	return (
+		<Loaded query={api.useQuery("get", "/api/v1/admin/backup/status", {})} size="8rem">
+			{({ kit_created_at: created, kit_outdated: outdated, copied_at: copied, daily_folder: daily }) => (
+				<section className="card" aria-labelledby="kit">
+					<header>
+						<h2 id="kit">Recovery kit</h2>
+					</header>
+					<div className="body stack">
+						<p>
+							To restore the cluster on new machines, you need a backup and the recovery kit. To create a kit, run <code>keystone recovery-kit create FILE</code> on a node.
+						</p>
+						<p>Kit created: {created ? <Time at={created} /> : "never"}</p>
+						{outdated && <Note tone="warn">Create a new kit, because {outdated}.</Note>}
+						<p>Current backup copied off the machines: {copied ? <Time at={copied} /> : "never"}</p>
+						{daily && <p>This node keeps daily backups in {daily}.</p>}
+					</div>
+				</section>
+			)}
+		</Loaded>
 	);
 }
 
@@ -83,7 +107,7 @@ function Schedule() {
 
 // Made lists who took backups, and those that the cluster makes by itself.
 function Made() {
-	const query = api.useQuery("get", "/api/v1/admin/audit", { params: { query: { type: "cluster.backup_made,cluster.backup_read", per_page: 20 } } });
+	const query = api.useQuery("get", "/api/v1/admin/audit", { params: { query: { type: "cluster.backup_made,cluster.backup_read,cluster.backup_copied", per_page: 20 } } });
 	return (
 		<Loaded query={query} size="12rem">
 			{({ events }) => (

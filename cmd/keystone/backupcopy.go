@@ -1,0 +1,136 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/disk/volume"
+	"github.com/keystone-auth/keystone/internal/ops/backup"
+)
+
+// copiedBackup is the result of keystone backup copy.
+type copiedBackup struct {
+	backup.Report
+	File string `json:"file"`
+
+	fresh bool // it comes from the running node
+}
+
+func backupCopyCommand() *cobra.Command {
+	var leaves bool
+	cmd := cli.JSONFlag(&cobra.Command{
+		Use:   "copy FOLDER",
+		Short: "Copy the newest data to a stick, as a backup that the recovery kit opens",
+		Long: `Writes a backup of this moment into a folder, and checks the written file as a restore would. If the node can't make a
+backup now, the command copies its newest daily backup, and says so. The recovery kit or the cluster secret decrypts
+the file. Earlier backups in the folder stay.
+
+Run the command on the machine of a node. It needs room for a temporary copy of the data in the folder TMPDIR.`,
+		Example: "  keystone backup copy /media/stick\n  keystone backup copy /srv/outgoing --leaves-machine",
+		Args:    cobra.ExactArgs(1),
+	})
+	config.AddFlags(cmd.Flags(), "config", "data")
+	cmd.Flags().BoolVar(&leaves, "leaves-machine", false, "the folder is on this machine's own disk, but you or another program will move the backup elsewhere")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		copied, err := copyNewestBackup(cmd, args[0])
+		if err != nil {
+			return fmt.Errorf("no backup was copied: %w", err)
+		}
+		switch {
+		case !leaves && !isExternal(cmd, args[0]):
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is on this machine's own disk, so the backup would be lost with the machine. Check that the stick is mounted. "+
+				"If you will move the file yourself, add --leaves-machine.\n", args[0])
+		case copied.fresh:
+			recordCopiedBackup(cmd, copied.Meta)
+		}
+		if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
+			return cli.Present(cmd, copied, nil, nil)
+		}
+		fmt.Fprintf(cmd.OutOrStdout(), "Copied and checked the backup of %s: %s\n", copied.Created.Format(time.RFC3339), copied.File)
+		return nil
+	}
+	return cmd
+}
+
+func isExternal(cmd *cobra.Command, folder string) bool {
+	data, err := operator.DataFolder(cmd.Flags())
+	return err == nil && volume.IsExternal(folder, data)
+}
+
+// recordCopiedBackup tells the cluster that a backup has left the machines, and warns if no kit can restore that backup.
+func recordCopiedBackup(cmd *cobra.Command, meta backup.Meta) {
+	status, err := recordSavedFile(cmd, api.SavedFile{Kind: api.SavedBackup, SecretFingerprint: meta.Fingerprint})
+	if err != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: keystone doctor will not know of this copy: %v\n", err)
+	} else if status.KitCreatedAt.IsZero() || status.KitOutdated != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: you have no current recovery kit to restore this backup with. Run keystone recovery-kit create FILE.")
+	}
+}
+
+func copyNewestBackup(cmd *cobra.Command, folder string) (out copiedBackup, err error) {
+	if err := checkIsFolder(folder); err != nil {
+		return out, err
+	}
+	secrets, err := requiredSecrets(cmd)
+	if err != nil {
+		return out, err
+	}
+	scratch, err := os.MkdirTemp("", "keystone-copy-*")
+	if err != nil {
+		return out, fmt.Errorf("%w. Set TMPDIR to a folder that has room", err)
+	}
+	defer func() { _ = os.RemoveAll(scratch) }()
+	key := backup.ClusterKey(secrets[0])
+	from := filepath.Join(scratch, "new.ksb")
+	err = operator.OverSocket(cmd, func(_ context.Context, c *client.Client) (err error) {
+		out.Meta, err = backup.Keep(from, key.Lock(), false, func(w io.Writer) error { return c.CopyState(cmd.Context(), w) })
+		return err
+	})
+	out.fresh = err == nil
+	if !out.fresh {
+		if from, out.Meta = newestDailyBackup(cmd, key); from == "" {
+			return out, err
+		}
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: using the newest daily backup, because no new one can be made: %v\n", err)
+	}
+	out.File, err = backup.CopyInto(folder, from, out.Meta, func(written string) (err error) {
+		out.Report, err = backup.VerifyRestores(written, key, scratch, secrets[0])
+		return err
+	})
+	if errors.Is(err, backup.ErrOtherSecret) {
+		err = errSecretChanging
+	}
+	return out, err
+}
+
+// newestDailyBackup returns the file with the most recent data that a key opens, and what its name tells. The path is empty if there is none.
+func newestDailyBackup(cmd *cobra.Command, key backup.Keys) (path string, meta backup.Meta) {
+	folder := dailyBackupFolder(cmd)
+	all, _ := backup.List(folder) // a folder that cannot be read has none to offer
+	for _, f := range all {
+		if file := filepath.Join(folder, f.Name); f.Index > meta.Index && key.Opens(file) {
+			path = file
+			meta = backup.Meta{Created: f.Created, Index: f.Index, ClusterID: f.ClusterID}
+		}
+	}
+	return path, meta
+}
+
+// dailyBackupFolder is the one in the configuration of the node on this machine, or "".
+func dailyBackupFolder(cmd *cobra.Command) string {
+	sources, _ := config.NodeSources(cmd.Flags()) // the callers have reported its problems
+	folder, _ := sources.Find(config.Setting{Env: "KEYSTONE_DAILY_BACKUP_DIR"})
+	return folder.Text
+}

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/admin"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/ops/backup"
+)
+
+// keyFlags are how a command opens a backup.
+type keyFlags struct {
+	identities                 []string
+	passphraseFile             string
+	kitFile, kitPassphraseFile string
+
+	kit *backup.Kit // once keys has opened it
+}
+
+func (k *keyFlags) add(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&k.kitFile, "kit", "", "recovery kit of the backup's cluster")
+	cmd.Flags().StringArrayVar(&k.identities, "identity", nil, "file with private keys (age identities) that can decrypt the backup; can be repeated")
+	cmd.Flags().StringVar(&k.passphraseFile, "passphrase-file", "", "file with the passphrase, or - for standard input")
+	cmd.Flags().StringVar(&k.kitPassphraseFile, "kit-passphrase-file", "", "file with the kit's passphrase, if the backup has another passphrase")
+}
+
+// keys finds what opens the file. A passphrase is asked for only where it needs one.
+func (k *keyFlags) keys(cmd *cobra.Command, file string) (keys backup.Keys, err error) {
+	need, err := backup.NeedOf(file)
+	if err != nil {
+		return keys, fmt.Errorf("the backup %s is not usable: %w", file, err)
+	}
+	if err := k.openKit(cmd); err != nil {
+		return keys, err
+	}
+	if need == backup.NeedPassphrase {
+		passphrase, err := cli.PassphraseFrom(cmd, k.passphraseFile, false)
+		if err != nil {
+			return keys, err
+		}
+		return backup.FromPassphrase(passphrase)
+	}
+	if keys, err = backup.FromIdentities(k.identities); err != nil || need == backup.NeedNothing {
+		return keys, err
+	}
+	if k.kit != nil {
+		if keys = keys.With(k.kit.Keys); !keys.Opens(file) {
+			return keys, k.errKitMismatch(file)
+		}
+		return keys, nil
+	}
+	secrets, err := k.secrets(cmd)
+	keys = keys.WithClusterKeys(secrets...)
+	if err == nil && len(k.identities) == 0 && !keys.Opens(file) {
+		err = fmt.Errorf("the backup %s is encrypted with public keys (age recipients): pass the recovery kit from the time of the backup to --kit, "+
+			"or a file with a matching private key to --identity", file)
+	}
+	return keys, err
+}
+
+// secrets returns the kit's cluster secret, or else those that this machine has. It must follow keys.
+func (k *keyFlags) secrets(cmd *cobra.Command) ([]secret.ClusterSecret, error) {
+	if k.kit != nil {
+		return []secret.ClusterSecret{k.kit.Secret}, nil
+	}
+	return admin.SecretsOf(cmd, "")
+}
+
+func (k *keyFlags) openKit(cmd *cobra.Command) (err error) {
+	if !cmd.Flags().Changed("kit") || k.kit != nil {
+		return nil
+	}
+	k.kit, err = backup.OpenKit(k.kitFile, func() (string, error) {
+		return cli.KitPassphraseFrom(cmd, cmp.Or(k.kitPassphraseFile, k.passphraseFile), false)
+	})
+	if err != nil {
+		return fmt.Errorf("the recovery kit %s is not usable: %w", k.kitFile, err)
+	}
+	return nil
+}
+
+func (k *keyFlags) errKitMismatch(file string) error {
+	return fmt.Errorf("the recovery kit %s, created on %s, does not fit the backup %s. They are from different clusters, the cluster secret or the backup key "+
+		"was changed in between, or the backup is damaged. Nothing was changed. Try another kit or another backup", k.kitFile, k.kit.Created.Format(time.DateOnly), file)
+}

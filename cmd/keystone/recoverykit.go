@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/admin"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/ops/backup"
+	"github.com/keystone-auth/keystone/internal/ops/safekeeping"
+)
+
+func recoveryKitCommand() *cobra.Command {
+	return cli.Group("recovery-kit", "Create the file that restores a backup on new machines", recoveryKitCreateCommand())
+}
+
+var errSecretChanging = errors.New(`the cluster secret is being changed, or the running node has another secret than its configuration. "keystone secret status" says what is left to do`)
+
+// newKit is what keystone recovery-kit create was asked for.
+type newKit struct {
+	passphraseFile string
+	identities     []string
+	force          bool
+}
+
+func recoveryKitCreateCommand() *cobra.Command {
+	var k newKit
+	cmd := &cobra.Command{
+		Use:   "create FILE",
+		Short: "Save the cluster secret, the backup key and the network settings in one encrypted file",
+		Long: `Saves everything that "keystone restore --kit" needs apart from the backup: the cluster secret, the backup key, and this
+node's settings with their certificates. The file is encrypted with a passphrase, in the age file format. Keep the file
+away from the machines, and the passphrase away from the file. Anybody who has both can take over the cluster.
+
+Run the command on the machine of a running node. It is recorded in the audit log. "keystone doctor" tells you when you
+need a new kit.`,
+		Example: `  keystone recovery-kit create /media/stick/ship.kit
+  keystone recovery-kit create ship.kit --passphrase-file ./phrase --identity keystone-backup.key`,
+		Args: cobra.ExactArgs(1),
+	}
+	config.AddFlags(cmd.Flags(), "config", "data")
+	cmd.Flags().StringVar(&k.passphraseFile, "passphrase-file", "", "file with the passphrase, or - for standard input (default: ask for it)")
+	cmd.Flags().StringArrayVar(&k.identities, "identity", nil, "file with the private key of your own backup schedule, to put into the kit; can be repeated")
+	cmd.Flags().BoolVar(&k.force, "force", false, "replace the file if it exists")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := k.create(cmd, args[0]); err != nil {
+			return fmt.Errorf("no recovery kit was created: %w", err)
+		}
+		fmt.Fprintf(cmd.OutOrStdout(), "Saved the recovery kit in %s. Keep it away from these machines, and keep its passphrase in another place.\n"+
+			"A restore also needs a backup. Copy one now, and then regularly:\n\n  keystone backup copy %s%s\n", args[0], word(filepath.Dir(args[0])), repeatedNodeFlags(cmd))
+		return nil
+	}
+	return cmd
+}
+
+// repeatedNodeFlags are the flags by which the command has found its node.
+func repeatedNodeFlags(cmd *cobra.Command) (flags string) {
+	for _, name := range []string{"config", "data"} {
+		if flag := cmd.Flags().Lookup(name); flag.Changed {
+			flags += " --" + name + " " + word(flag.Value.String())
+		}
+	}
+	return flags
+}
+
+func (k *newKit) create(cmd *cobra.Command, path string) error {
+	if _, err := os.Lstat(path); err == nil && !k.force {
+		return fmt.Errorf("%s already exists, and earlier backups may need it: choose another name, or replace it with --force", path)
+	}
+	if err := checkIsFolder(filepath.Dir(path)); err != nil {
+		return err
+	}
+	kit, err := k.collect(cmd)
+	if err != nil {
+		return err
+	}
+	passphrase, err := cli.KitPassphraseFrom(cmd, k.passphraseFile, true)
+	if err != nil {
+		return err
+	}
+	return kit.Save(path, passphrase, k.force, func() error {
+		_, err := recordSavedFile(cmd, api.SavedFile{Kind: api.SavedKit, SecretFingerprint: kit.Secret.Fingerprint(), Recipients: kit.Keys.Lock().Recipients()})
+		return err
+	})
+}
+
+func (k *newKit) collect(cmd *cobra.Command) (*backup.Kit, error) {
+	var status api.BackupStatus
+	if err := operator.OverSocket(cmd, func(ctx context.Context, c *client.Client) (err error) {
+		status, err = c.BackupStatus(ctx)
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	secrets, err := requiredSecrets(cmd)
+	if err != nil {
+		return nil, err
+	}
+	if secrets[0].Fingerprint() != status.SecretFingerprint {
+		return nil, errSecretChanging
+	}
+	keys, err := backup.FromIdentities(k.identities)
+	if err != nil {
+		return nil, err
+	}
+	keys = keys.WithClusterKeys(secrets[0])
+	if !safekeeping.OpensSchedule(keys.Lock().Recipients(), status.Recipients) {
+		return nil, errors.New("the scheduled backups are encrypted for a key that no node has. Pass its file, usually keystone-backup.key, to --identity. " +
+			"If it is lost, replace it with keystone settings backups --new-key FILE")
+	}
+	files, err := readKitFiles(cmd, status.NodeSettings)
+	return &backup.Kit{Created: time.Now(), Secret: secrets[0], Keys: keys, Settings: status.NodeSettings, Files: files}, err
+}
+
+// requiredSecrets returns the cluster secrets of the node on this machine, of which there is at least one.
+func requiredSecrets(cmd *cobra.Command) ([]secret.ClusterSecret, error) {
+	secrets, err := admin.SecretsOf(cmd, "")
+	if err == nil && len(secrets) == 0 {
+		err = errors.New("the cluster secret was not found: pass the node's configuration file to --config, or set KEYSTONE_SECRET_FILE")
+	}
+	return secrets, err
+}
+
+func recordSavedFile(cmd *cobra.Command, file api.SavedFile) (status api.BackupStatus, err error) {
+	err = operator.OverSocket(cmd, func(ctx context.Context, c *client.Client) (err error) {
+		status, err = c.RecordSavedFile(ctx, file)
+		return err
+	})
+	return status, err
+}
+
+func checkIsFolder(path string) error {
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return fmt.Errorf("%s is not a folder that this user can open: check that the stick is mounted there", path)
+	}
+	return nil
+}

@@ -1,0 +1,255 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/ops/backup"
+)
+
+// kitDropIn hands the private files from a kit to the systemd service, whose user can't read the files of root.
+const kitDropIn = "/etc/systemd/system/keystone.service.d/recovery-kit.conf"
+
+// kitRestore prepares a machine as keystone init does, but with the choices in a recovery kit.
+type kitRestore struct {
+	firstSteps
+	kit      *backup.Kit
+	settings map[string]string // that firstSteps has no field for
+	files    []plannedFile     // the configuration comes last
+	carried  []string          // keys in the configuration that a join line does not pass on
+}
+
+type plannedFile struct {
+	path string
+	mode fs.FileMode
+	text string
+}
+
+// restoreWithKit restores a backup, and creates the node's configuration unless it has one. After an error, it has left nothing behind.
+func restoreWithKit(cmd *cobra.Command, file string, k *keyFlags, options node.RestoreOptions) error {
+	keys, err := k.keys(cmd, file)
+	if err != nil {
+		return err
+	}
+	r := &kitRestore{firstSteps: firstSteps{links: machine.Links}, kit: k.kit}
+	if err := r.plan(cmd); err != nil {
+		return err
+	}
+	var c config.Config
+	var out backup.Restored
+	options.Kit = k.kit
+	err = withNewFiles(r.files, func() (err error) {
+		if c, err = r.load(cmd); err == nil {
+			out, err = node.RestoreWith(c.Node, file, keys, options)
+		}
+		return err
+	})
+	if errors.Is(err, backup.ErrSecretDiffers) {
+		return k.errKitMismatch(file)
+	}
+	if err != nil {
+		return err
+	}
+	node.RestoreDone(c.Node.DataDir)
+	defer r.tellNextSteps(cmd, c)
+	return printRestoredData(cmd, c, out)
+}
+
+// withNewFiles creates files and calls use. After an error, it removes the files that it has created.
+func withNewFiles(files []plannedFile, use func() error) (err error) {
+	var created []string
+	defer func() {
+		for _, path := range slices.Backward(created) {
+			if err != nil {
+				_ = os.Remove(path)
+			}
+		}
+	}()
+	for _, f := range files {
+		if kept, err := os.ReadFile(f.path); err == nil && string(kept) == f.text { // from an attempt that was killed
+			continue
+		}
+		if folder := filepath.Dir(f.path); os.Mkdir(folder, 0o755) == nil { //nolint:gosec // the service reads it as another user
+			created = append(created, folder)
+		}
+		if err := newFile(f.path, f.mode, f.text); err != nil {
+			return fmt.Errorf("a file cannot be created (%w), so nothing was changed. If it exists, move it aside. Otherwise give --config a path in another folder", err)
+		}
+		created = append(created, f.path)
+	}
+	return use()
+}
+
+// plan settles which files are created. A machine that has a configuration gets none.
+func (r *kitRestore) plan(cmd *cobra.Command) error {
+	r.config, _ = cmd.Flags().GetString("config")
+	r.config = cmp.Or(r.config, os.Getenv(config.FileVariable))
+	if err := r.chooseConfigFile(); err != nil {
+		return err
+	}
+	if _, err := os.Lstat(r.config); err == nil {
+		if cmd.Flags().Changed("shared-address") {
+			return cli.BadValue("shared-address", "is for a new configuration, but %s already exists: move that file aside first", r.config)
+		}
+		return nil
+	}
+	for _, step := range []func(*cobra.Command) error{r.takeChoices, r.places, r.takeSharedAddress, r.identity, r.takeAddresses, r.checkPorts, r.refuseLivingCluster} {
+		if err := step(cmd); err != nil {
+			return err
+		}
+	}
+	r.planFiles(cmd)
+	return nil
+}
+
+// take removes a setting from those that are left, and returns its value.
+func (r *kitRestore) take(name string) string {
+	defer delete(r.settings, name)
+	return r.settings[name]
+}
+
+// takeChoices begins with the kit's settings, and lets flags override them.
+func (r *kitRestore) takeChoices(cmd *cobra.Command) error {
+	for _, flag := range []string{"join", "initial", "non-voter"} {
+		if cmd.Flags().Changed(flag) {
+			return cli.BadValue(flag, "can't be combined with --kit: the restore prints the command for the other machines")
+		}
+	}
+	r.settings = map[string]string{"KEYSTONE_NAME": os.Getenv("KEYSTONE_NAME"), "KEYSTONE_DATA": os.Getenv("KEYSTONE_DATA")}
+	maps.Copy(r.settings, r.kit.Settings)
+	for _, s := range config.Settings {
+		if s.Env != config.FileVariable && cmd.Flags().Changed(s.Flag) {
+			r.settings[s.Env] = cmd.Flags().Lookup(s.Flag).Value.String()
+		}
+	}
+	r.secrets = []secret.ClusterSecret{r.kit.Secret}
+	r.name = r.take("KEYSTONE_NAME")
+	r.data = r.take("KEYSTONE_DATA")
+	r.cluster = strings.TrimPrefix(r.take("KEYSTONE_CLUSTER"), ownHost)
+	r.http = r.settings["KEYSTONE_HTTP"]
+	return nil
+}
+
+func (r *kitRestore) takeSharedAddress(cmd *cobra.Command) error {
+	given, _ := cmd.Flags().GetString("shared-address")
+	address := cmp.Or(given, r.take(sharedAddressKey), "none")
+	if address == "none" {
+		return nil
+	}
+	r.sharedText = address
+	if err := r.prepareKeepalived(); err != nil {
+		return fmt.Errorf("can't set up the shared address %s: %w. To restore without one, add --shared-address none", address, err)
+	}
+	return nil
+}
+
+// takeAddresses moves the listeners from the old machine's address to this one's.
+func (r *kitRestore) takeAddresses(*cobra.Command) error {
+	host, _, _ := net.SplitHostPort(r.cluster)
+	for _, name := range addressSettings {
+		if port, found := strings.CutPrefix(r.settings[name], ownHost+":"); found {
+			r.settings[name] = net.JoinHostPort(host, port)
+		}
+	}
+	r.http = r.take("KEYSTONE_HTTP")
+	return nil
+}
+
+func (r *kitRestore) refuseLivingCluster(cmd *cobra.Command) error {
+	if r.sharedText != "" && r.shared.Answers(cmd.Context(), portOf(r.http)) {
+		return fmt.Errorf("another machine has the shared address %s, so nothing was changed. Stop all nodes of the old cluster first. "+
+			"To practice a restore, add --force-new-cluster", r.shared.Prefix.Addr())
+	}
+	return nil
+}
+
+func (r *kitRestore) planFiles(cmd *cobra.Command) {
+	var lines, dropIn strings.Builder
+	for _, s := range config.Settings {
+		value := r.settings[s.Env]
+		if content, found := r.kit.Files[s.Env]; found && !cmd.Flags().Changed(s.Flag) {
+			value = r.oldSecretFile(s.Env) + filepath.Ext(value)
+			r.files = append(r.files, plannedFile{value, 0o600, string(content)})
+			fmt.Fprintf(&dropIn, "LoadCredential=%[1]s:%[2]s\nEnvironment=%[3]s=/run/credentials/%%n/%[1]s\n", filepath.Base(value), value, strings.ToUpper(s.Key()))
+		} else if slices.Contains(fileSettings, s.Env) {
+			value = absoluteOrEmpty(value)
+		}
+		if value == "" {
+			continue
+		}
+		fmt.Fprintf(&lines, "%s: %s\n", s.Key(), strconv.Quote(value))
+		if s.Flag != "tls" && s.Flag != "http-insecure" {
+			r.carried = append(r.carried, s.Key())
+		}
+	}
+	if dropIn.Len() > 0 && r.config == config.PackagedFile {
+		r.files = append(r.files, plannedFile{kitDropIn, 0o644, "[Service]\n" + dropIn.String()})
+	}
+	if r.keepalived != "" {
+		r.files = append(r.files, plannedFile{machine.KeepalivedFile(r.config), 0o644, r.keepalived})
+	}
+	text := r.yaml("# Further settings from the recovery kit. The cluster-wide settings are in the restored data.\n" + lines.String())
+	r.files = append(r.files, plannedFile{r.secretFile, 0o600, r.revealed()}, plannedFile{r.config, 0o644, text})
+}
+
+// load reads the configuration as the node will.
+func (r *kitRestore) load(cmd *cobra.Command) (config.Config, error) {
+	named := config.FileVariable + "=" + r.config
+	if len(r.files) > 0 {
+		return config.Load(new(pflag.FlagSet), []string{named})
+	}
+	c, err := config.Load(cmd.Flags(), append(os.Environ(), named))
+	if err != nil {
+		return c, fmt.Errorf("%w. To get a new configuration from the kit, move %s aside", err, r.config)
+	}
+	if secrets, err := clusterSecretsOf(c); err != nil || secrets[0].Reveal() != r.kit.Secret.Reveal() {
+		return c, fmt.Errorf("%s already exists, and does not use the kit's cluster secret. Nothing was changed. "+
+			"Move that file, the file of its secret and any data aside, and run this command again", r.config)
+	}
+	return c, nil
+}
+
+func (r *kitRestore) tellNextSteps(cmd *cobra.Command, c config.Config) {
+	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
+		return
+	}
+	out := cmd.OutOrStdout()
+	if len(r.files) == 0 {
+		printStartAdvice(cmd, c, c.Node.Name)
+	} else {
+		fmt.Fprintln(out, "\nCreated these files from the kit:")
+		for _, f := range r.files {
+			fmt.Fprintln(out, "  "+f.path)
+		}
+		fmt.Fprintln(out)
+		r.tellKeepalived(out)
+		fmt.Fprintf(out, "Start the node:\n\n  %s\n\n", r.start())
+	}
+	if c.Node.Advertise == "" {
+		return
+	}
+	flags := likewise(c.Node.Advertise, c.Node.HTTP, c.Node.TLS, c.Insecure, machine.ConfiguredSharedAddress(c.File))
+	fmt.Fprintf(out, "Then run this command on each of the other machines. It contains the cluster secret, so copy the leading space too:\n\n%s\n\n",
+		joinLine([]secret.ClusterSecret{r.kit.Secret}, []string{c.Node.Advertise}, flags))
+	if len(r.carried) > 0 {
+		printWrapped(out, "", "Give the other machines these settings too, with the files that they name: "+strings.Join(r.carried, ", ")+".")
+	}
+	fmt.Fprintln(out, "If the addresses have changed, update your DNS or the setting KEYSTONE_PUBLIC_URL.")
+}

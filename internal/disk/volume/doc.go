@@ -1,0 +1,2 @@
+// Package volume tells which file system a folder is on.
+package volume

@@ -1,0 +1,68 @@
+package doctor
+
+import (
+	"time"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+const (
+	backupFailing   code = "backup_failing"
+	backupOutdated  code = "backup_outdated"
+	backupNotCopied code = "backup_not_copied"
+	kitMissing      code = "recovery_kit_missing"
+	kitOutdated     code = "recovery_kit_outdated"
+
+	createKit  = "keystone recovery-kit create FILE"
+	copyBackup = "keystone backup copy FOLDER"
+	pageKit    = "run/backup.html#create-a-recovery-kit"
+	pageCopy   = "run/backup.html#copy-a-backup-off-the-machines"
+
+	// copiedBackupAge is how old the latest backup outside the machines may be.
+	copiedBackupAge = 31 * day
+)
+
+var kitTexts = []text{
+	{backupFailing, warning, "Automatic backups are failing in %d {folder|folders}.", "Fix the cause, which is also in the node's log. The node tries again every minute.", "", "run/backup.html"},
+	{
+		backupOutdated, warning, "The cluster secret or the keys were replaced after the last backup.",
+		"Create a new backup. The earlier ones need the earlier secret, or contain the earlier keys.", copyBackup, pageCopy,
+	},
+	{
+		kitMissing, warning, "No recovery kit is on record. If all machines are lost, the backups alone can't restore the cluster.",
+		"Create a kit on one of the nodes, and keep it away from the machines.", createKit, pageKit,
+	},
+	{kitOutdated, warning, "The recovery kit is outdated, because %s.", "Create a new kit. Keep the old one as long as you keep older backups.", createKit, pageKit},
+	{
+		backupNotCopied, warning, "No current backup is known to have left the machines%s.",
+		"Copy a backup to a stick or a network share, and keep it in another place.", copyBackup, pageCopy,
+	},
+}
+
+// checkSafekeeping must follow checkBackup. An operator who has no backups at all is only told that.
+func (e *examination) checkSafekeeping() {
+	if e.local.Safekeeping == nil {
+		return
+	}
+	standing := e.local.Safekeeping()
+	e.reportEach(backupFailing, iam.ScopeAdminBackup, standing.Failures)
+	if standing.KitProblem != "" {
+		e.report(kitOutdated, standing.KitProblem)
+	}
+	_, noBackup := e.found[backupMissing]
+	if noBackup && e.local.BackupEvery == 0 {
+		return
+	}
+	if standing.BackupOutdated && !noBackup {
+		e.report(backupOutdated)
+	}
+	if standing.KitCreated.IsZero() {
+		e.report(kitMissing)
+	}
+	switch age := e.now.Sub(standing.Copied); {
+	case standing.Copied.IsZero() || age < -time.Hour:
+		e.report(backupNotCopied, "")
+	case age > copiedBackupAge:
+		e.report(backupNotCopied, " since "+date(standing.Copied))
+	}
+}

@@ -1,0 +1,68 @@
+package safekeeping
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Present is what the entries are compared with.
+type Present struct {
+	Fingerprint  string   // of the cluster secret; empty while it is being changed
+	KeysReplaced uint64   // the log index at which stolen keys were last replaced
+	Recipients   []string // of the operator's backup schedule
+	// Settings has the digest of each answering node's settings, by the node's name.
+	Settings map[string]string
+}
+
+func (p Present) hasOtherSecret(e Entry) bool {
+	return p.Fingerprint != "" && e.Fingerprint != p.Fingerprint
+}
+
+// Outdates tells whether a backup needs an earlier cluster secret, or would bring stolen keys back.
+func (p Present) Outdates(backup Entry) bool {
+	return p.hasOtherSecret(backup) || (backup.At != 0 && backup.Index < p.KeysReplaced)
+}
+
+// KitProblem says why a kit is outdated, or is empty.
+func (p Present) KitProblem(kit Entry) string {
+	settings, answers := p.Settings[kit.Node]
+	switch {
+	case p.hasOtherSecret(kit):
+		return "the cluster secret has changed"
+	case !OpensSchedule(kit.Recipients, p.Recipients):
+		return "it lacks the key of the backup schedule"
+	case answers && settings != kit.Settings:
+		return fmt.Sprintf("the settings or certificates of the node %q have changed", kit.Node)
+	}
+	return ""
+}
+
+// OpensSchedule tells whether a kit has a key for scheduled backups, if these need one. Both are given as public keys.
+func OpensSchedule(kit, schedule []string) bool {
+	return len(schedule) == 0 || slices.ContainsFunc(schedule, func(key string) bool { return slices.Contains(kit, key) })
+}
+
+// Standing is the result of the comparison. A zero time means never.
+type Standing struct {
+	KitCreated     time.Time
+	KitProblem     string
+	BackupOutdated bool
+	Copied         time.Time // only a backup that is not outdated counts
+	Failures       []string  // of scheduled and daily backups, each with the name of its node
+}
+
+// Judge compares the entries with the present.
+func (p Present) Judge(entries Entries) (s Standing) {
+	if kit, found := entries[Kit]; found {
+		s.KitCreated = kit.At.Std()
+		s.KitProblem = p.KitProblem(kit)
+	}
+	if latest, found := entries[Backup]; found {
+		s.BackupOutdated = p.Outdates(latest)
+	}
+	if copied, found := entries[Copy]; found && !p.Outdates(copied) {
+		s.Copied = copied.At.Std()
+	}
+	return s
+}
