@@ -133,3 +133,16 @@ func TestNAKWithoutCauseIsNotRepeated(t *testing.T) {
 		t.Error("the request will be repeated, or nobody is warned")
 	}
 }
+
+func TestNoSuchSessionCountsOnlyIfAccountingAgrees(t *testing.T) {
+	for steps, want := range map[string]string{"in:1": "", "in:1 start:1": disconnectAnswer{contradicted: true}.reason()} {
+		f := start(t)
+		f.accessPoint("127.0.0.1", "another")
+		f.connect(homeAddress, steps)
+		one := f.server.sessions.values()[0]
+		testwait.Until(t, "the device's answer is misjudged after "+steps, func() bool { return f.server.disconnect(t.Context(), one) == want })
+		if listed := len(f.server.RecentlyUnconfirmed()) > 0; listed != (want != "") {
+			t.Errorf("after %s, doctor lists the device: %t", steps, listed)
+		}
+	}
+}

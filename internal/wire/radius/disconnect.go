@@ -147,6 +147,8 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 	} else {
 		answer = s.closeIKETunnel(ctx, one, send)
 	}
+	// A device also says "no such session" if it knows the connection by other attributes, or if a proxy has asked the wrong device.
+	answer.contradicted = answer.isNAK(sessionNotFound) && one.reported && !s.awaitStop(ctx, one)
 	if reason = answer.reason(); reason == "" {
 		s.confirmed.Add(1)
 		s.sessions.remove(one)
@@ -161,7 +163,7 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 	if one.tries.Add(1) == 1 {
 		s.log.Warn("a RADIUS device has not confirmed a disconnect", "client", client.ID, "device", one.device, "station", one.station(), "reason", reason)
 	}
-	if answer.isNAK(noCause) { // if it means "no such session", a later request could only hit the person's next connection
+	if answer.isNAK(noCause, sessionNotFound) { // if the session is gone, a later request could only hit the person's next connection
 		one.tries.Store(maxRetries)
 	}
 	return reason
@@ -191,7 +193,9 @@ func (s *Server) askToDisconnect(one *session, send func([]Attribute) disconnect
 	if answer.isNAK(sessionNotFound) && one.hasMAC && one.value(attrSessionID) != nil && !s.hasSignedInAgain(one) {
 		// A phone that reconnects with a cached key gets another Acct-Session-Id. hostapd also drops such a key only if the request has none.
 		// Devices that require the attribute refuse this request, and their first answer stands.
-		send(without(plain, attrSessionID))
+		if byStation := send(without(plain, attrSessionID)); byStation.code == codeDisconnectACK {
+			return byStation
+		}
 	}
 	return answer
 }
@@ -242,10 +246,11 @@ const (
 
 // disconnectAnswer is what a device says to a Disconnect-Request. The zero value is silence.
 type disconnectAnswer struct {
-	code        byte
-	cause       uint32
-	unreachable bool
-	lacksStop   bool // an IKE gateway has sent an ACK, which counts as a NAK without a cause until accounting confirms it
+	code         byte
+	cause        uint32
+	unreachable  bool
+	lacksStop    bool // an IKE gateway has sent an ACK, which counts as a NAK without a cause until accounting confirms it
+	contradicted bool // the device knows no such session, but its accounting has reported the session and not its end
 }
 
 func (a disconnectAnswer) isNAK(causes ...uint32) bool {
@@ -259,6 +264,8 @@ func (a disconnectAnswer) isAboutAttributes() bool {
 // reason says why the session may still be open, and is empty if it is not.
 func (a disconnectAnswer) reason() string {
 	switch {
+	case a.contradicted:
+		return "The device answered that it has no such session, but its accounting still shows the connection as open."
 	case a.code == codeDisconnectACK, a.isNAK(sessionNotFound):
 		return ""
 	case a.lacksStop:
