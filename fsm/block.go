@@ -129,6 +129,9 @@ func putSetupCode(tx *store.Tx, m Meta, user iam.ID, digest []byte) (any, error)
 		return nil, iam.Errorf(iam.Conflict, "Keystone generated a code that is already in use. Try again to get a different code.")
 	}
 	code := iam.EmailToken{Purpose: iam.FactorCode, User: user, Digest: digest, ExpiresAt: m.At.Add(iam.FactorCodeLifetime), Index: m.Index}
+	if m.Has(ruleOriginsAreChecked) {
+		code.Maker = actorAsMaker(&tx.Reader, m).id
+	}
 	tx.PutEmailToken(code)
 	return code.ExpiresAt, nil
 }
@@ -147,8 +150,7 @@ func (c *AddFactor) checkAtSite(tx *store.Tx, m Meta, u iam.User) error {
 	if !access.NeedsFactorCode(&tx.Reader, u) || provedAtProvider {
 		return nil
 	}
-	code, issued := tx.EmailToken(iam.FactorCode, u.ID)
-	if !issued || code.ExpiresAt <= m.At || !equal(code.Digest, c.FactorCode) || access.SetupCodeBeyondMaker(momentOf(tx, m), u) {
+	if code, works := access.WorkingSetupCode(momentOf(tx, m), u); !works || !equal(code.Digest, c.FactorCode) {
 		return iam.Invalid("setup_code", "is wrong or has expired: ask an administrator for a new setup code")
 	}
 	return nil

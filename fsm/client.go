@@ -130,6 +130,9 @@ func (c *UpdateClient) apply(tx *store.Tx, m Meta) (any, error) {
 		n.SiteLock = 0
 	}
 	n.CacheLeaseSuspendedUntil = suspensionOfUpdatedClient(old, n)
+	if old.AuthMethod() == iam.AuthBasic {
+		removeReplacedSecrets(m, n, &n)
+	}
 	replaceClient(tx, m, old, &n)
 	grantedToClient(tx, m, old, n)
 	if iam.AdmitsFewer(&old, &n) {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"time"
 
@@ -66,6 +67,31 @@ func (c *RotateSecret) apply(tx *store.Tx, m Meta) (any, error) {
 	n.UpdatedAt, n.Version = m.At, m.Index
 	tx.PutClient(n)
 	return n, nil
+}
+
+// removeReplacedSecrets ends the secrets of a client that authenticates by keys, a certificate or a workload identity. Nobody guards
+// such a secret any more, so it must not work again when its replacement is removed. A new secret in c stays.
+func removeReplacedSecrets(m Meta, replaced iam.Client, c *iam.Client) {
+	if method := replaced.AuthMethod(); method == iam.AuthBasic || method == iam.AuthNone || !m.Has(ruleReplacedSecretsEnd) {
+		return
+	}
+	wasReplaced := func(secret []byte) bool {
+		return secret != nil && (bytes.Equal(secret, currentSecret(replaced)) || bytes.Equal(secret, previousSecret(replaced)))
+	}
+	if wasReplaced(previousSecret(*c)) {
+		c.PreviousDigest, c.PreviousHash, c.PreviousUntil, c.PreviousSealed = nil, "", 0, nil
+	}
+	if wasReplaced(currentSecret(*c)) {
+		removeCurrentSecret(c)
+	}
+}
+
+func removeCurrentSecret(c *iam.Client) {
+	if isSecretDigest(c.SecretDigest) {
+		c.SecretDigest, c.SecretHash, c.SealedSecret = iam.NoSecret, "", nil
+	} else {
+		c.SecretHash = iam.UnusableHash // which the next secret of the import's source replaces
+	}
 }
 
 // MaxUses bounds the clients of one RecordUse.

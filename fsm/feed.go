@@ -262,6 +262,7 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 // takeSettings follows the center. Registration ends when a cluster becomes a site, or strangers could use the center's applications there.
 func (c *BeginFeed) takeSettings(tx *store.Tx, m Meta, old iam.Settings, center iam.Center) {
 	next := followSecurity(old, center.Begun, c.Head)
+	next.NoCommandLineLogin = next.NoCommandLineLogin && m.Has(ruleCommandLineBanInFeed)
 	next.Posix = followPosixRange(tx, old.Posix, center.Begun.Posix, c.Head.Posix)
 	if c.SharesPasskeys && next.PasskeyDomain() != c.Head.PasskeyDomain {
 		next.Domain = c.Head.PasskeyDomain
@@ -272,6 +273,7 @@ func (c *BeginFeed) takeSettings(tx *store.Tx, m Meta, old iam.Settings, center 
 	if !sameRow(old, next) {
 		next.Version = m.Index
 		tx.PutSettings(next)
+		endBannedLogins(tx, m, old, next)
 		granted(tx, m, "settings.changed", "", []string{"feed"})
 	}
 }

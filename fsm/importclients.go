@@ -430,6 +430,7 @@ func (b *importing) putClient(old, c iam.Client, exists bool) (outcome string) {
 		c.Generation, c.SessionsFrom = b.m.Index, b.m.Index // as in CreateClient
 	case c.ClientID != old.ClientID: // tokens know the client by that name
 		removeClient(b.tx, b.m, old)
+		removeReplacedSecrets(b.m, old, &c)
 		c.Generation, c.SessionsFrom = b.m.Index, b.m.Index
 		b.out.Revoked = true
 	default:

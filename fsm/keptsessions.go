@@ -14,11 +14,8 @@ import (
 func retireBrowser(tx *store.Tx, m Meta, b iam.Browser) {
 	if b.ExpiresAt <= m.At {
 		for _, s := range tx.SessionsOf(b.UserID, MaxSessions+1) {
-			hasTokens := s.ProxyCookie == nil && s.SAML == nil
-			if s.Browser != b.ID || !hasTokens || s.ExpiresAt <= m.At {
-				continue
-			}
-			if client, _ := tx.ClientByClientID(s.ClientID); mayKeepSession(&tx.Reader, s, &client) {
+			if s.Browser == b.ID && s.ExpiresAt > m.At && access.OutlivesBrowser(&tx.Reader, s) {
+				client, _ := tx.ClientByClientID(s.ClientID)
 				s.Kept, s.Offline = true, true
 				tx.PutSession(s)
 				b.Clients = allBut(b.Clients, client.ID)
@@ -26,27 +23,6 @@ func retireBrowser(tx *store.Tx, m Meta, b iam.Browser) {
 		}
 	}
 	endBrowser(tx, m, b)
-}
-
-// mayKeepSession tells whether a session may go on without its browser session.
-func mayKeepSession(r *store.Reader, s iam.Session, client *iam.Client) bool {
-	if !client.KeepSessions || lacksSecondFactor(r, s) {
-		return false
-	}
-	u, _ := r.User(s.UserID)
-	term, _ := r.FeedTerm()
-	return !access.EndsWithFeed(r, u, client) || term.SignedOutAtEnd != term.ValidUntil
-}
-
-// lacksSecondFactor tells whether a session is too weak for the rules, or will be after their grace period. No command runs when that
-// period ends, and an application that never refreshes its tokens would not find out.
-func lacksSecondFactor(r *store.Reader, s iam.Session) bool {
-	entry := access.InSession(r, s)
-	later := entry.User
-	if settings, _ := r.Settings(); settings.SecondFactor == iam.PolicyRequired {
-		later.FedFactor = true // the same requirement, without a grace period
-	}
-	return !access.Suffices(r, later, entry.Strength) || access.EndedByFactorRule(r, entry)
 }
 
 // reviewKeptSessions begins a review wherever a command may have taken away the right to a kept session. It runs after markRules.

@@ -113,8 +113,12 @@ func lockDownIsIncomplete(r *store.Reader, c iam.Client) bool {
 	return c.Hold == iam.HoldLockedDown && r.RuleMarks(c.ID).SetupLinks == 0
 }
 
-// removeRevivedSecrets removes leaked secrets that a change would make work again.
+// removeRevivedSecrets removes leaked or replaced secrets that a change would make work again.
 func removeRevivedSecrets(tx *store.Tx, m Meta, old iam.Client, c *iam.Client) {
+	// Imports, feeds and earlier releases leave a replaced secret in the row. After a lock-down, a secret is either leaked or new.
+	if c.AuthMethod() == iam.AuthBasic && old.Hold != iam.HoldLockedDown {
+		removeReplacedSecrets(m, old, c)
+	}
 	revives := c.Active && (!old.Active || old.AuthMethod() != c.AuthMethod())
 	if !revives || !m.Has(ruleLeakedStaysVoid) {
 		return
@@ -125,11 +129,7 @@ func removeRevivedSecrets(tx *store.Tx, m Meta, old iam.Client, c *iam.Client) {
 	if tx.IsLeakedSecret(previousSecret(*c)) {
 		c.PreviousDigest, c.PreviousHash, c.PreviousUntil, c.PreviousSealed = nil, "", 0, nil
 	}
-	switch {
-	case !tx.IsLeakedSecret(currentSecret(*c)):
-	case isSecretDigest(c.SecretDigest):
-		c.SecretDigest, c.SecretHash, c.SealedSecret = iam.NoSecret, "", nil
-	default:
-		c.SecretHash = iam.UnusableHash // which the next secret of the import's source replaces
+	if tx.IsLeakedSecret(currentSecret(*c)) {
+		removeCurrentSecret(c)
 	}
 }

@@ -39,6 +39,10 @@ func makerOfCommand(before *store.Reader, m Meta, cmd Command) credentialMaker {
 		link, found := before.EmailTokenByDigest(c.Digest)
 		return credentialMaker{known: found && link.Email == "", id: link.Maker, byLink: true}
 	}
+	return actorAsMaker(before, m)
+}
+
+func actorAsMaker(before *store.Reader, m Meta) credentialMaker {
 	if m.Actor == "" || m.Actor == iam.ActorSystem || m.Actor == iam.ActorOperator {
 		return credentialMaker{known: m.Actor == iam.ActorOperator}
 	}
@@ -99,9 +103,17 @@ func (maker credentialMaker) record(tx *store.Tx, m Meta, before *store.Reader, 
 		if forOther && isNew(c) {
 			tx.PutMade(iam.MadeCredential{
 				Owner: owner, Type: kind.Type, ID: c.ID, Maker: maker.id, At: m.At, ExpiresAt: c.ExpiresAt, EndsWithMaker: maker.ends(before, kind, c),
+				MadeAs: maker.rank(before, m),
 			})
 		}
 	}
+}
+
+func (maker credentialMaker) rank(before *store.Reader, m Meta) iam.MakerRank {
+	if !m.Has(ruleOriginsAreChecked) || maker.id.IsZero() {
+		return iam.RankUnknown
+	}
+	return access.RankOfMaker(access.Moment{State: before, Now: m.At, Version: m.Version}, maker.id)
 }
 
 // ends tells whether a lock-down of the maker will end a new credential.

@@ -94,7 +94,7 @@ func TestRefreshDoesNotReviveABrowser(t *testing.T) {
 	m.wait(61 * time.Minute)
 	refresh := rotate(m, 1, 0)
 	refresh.ClientID = "app"
-	m.do(refresh)
+	m.refuse(refresh, iam.InvalidGrant)
 	if b, _ := m.browser(1); b.ExpiresAt > m.now {
 		t.Error("the browser session goes on after it had expired")
 	}

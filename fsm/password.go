@@ -148,7 +148,7 @@ func (c *SetPassword) apply(tx *store.Tx, m Meta) (any, error) {
 		u.LockedUntil = 0
 	}
 	if m.Actor == iam.ActorOperator || makerOfCommand(&tx.Reader, m, c).person { // a provisioning service only passes a password on
-		removeHelpDeskFactors(tx, m, u)
+		removeHelpDeskAdditions(tx, m, &u)
 	}
 	return c.New.afresh(tx, m, u), nil
 }

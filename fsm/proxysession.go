@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -32,6 +33,9 @@ func (c *UseProxySession) Validate() error {
 func (c *UseProxySession) apply(tx *store.Tx, m Meta) (any, error) {
 	s, open := tx.Session(c.Session)
 	if !open || s.ExpiresAt <= m.At || len(s.ProxyCookie) == 0 {
+		return nil, signedOut()
+	}
+	if m.Has(ruleOriginsAreChecked) && access.TimedOutWithBrowser(&tx.Reader, s, m.At) {
 		return nil, signedOut()
 	}
 	var more iam.Activity // no token is counted, but the account is not an inactive one

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -28,7 +29,7 @@ func passOnHelpDeskMaker(tx *store.Tx, m Meta, ended iam.MadeCredential) {
 	recorded := tx.MadeFor(ended.Owner)
 	record := func(t iam.CredentialType, id iam.ID, added iam.Time) {
 		if added >= ended.At && !slices.ContainsFunc(recorded, func(made iam.MadeCredential) bool { return made.ID == id }) {
-			tx.PutMade(iam.MadeCredential{Owner: ended.Owner, Type: t, ID: id, Maker: ended.Maker, At: ended.At})
+			tx.PutMade(iam.MadeCredential{Owner: ended.Owner, Type: t, ID: id, Maker: ended.Maker, At: ended.At, MadeAs: ended.MadeAs})
 		}
 	}
 	fed, _ := tx.FedRow(iam.FedKindUser, ended.Owner)
@@ -49,9 +50,14 @@ func passOnHelpDeskMaker(tx *store.Tx, m Meta, ended iam.MadeCredential) {
 	}
 }
 
-// removeHelpDeskFactors is removeFactorsSince for an administrator's new password or link, if the help desk has opened the account.
-func removeHelpDeskFactors(tx *store.Tx, m Meta, u iam.User) (removedLast bool) {
-	opened := access.OpenedByHelpDeskAt(momentOf(tx, m), u)
+// removeHelpDeskAdditions is for an administrator's new password or link. It removes the second factors that the help desk may have
+// added to a protected account, and everything that former staff may have added to any account.
+func removeHelpDeskAdditions(tx *store.Tx, m Meta, u *iam.User) (removedLastFactor bool) {
+	opened := access.OpenedByHelpDeskAt(momentOf(tx, m), *u)
+	if byFormer := access.OpenedByFormerStaffAt(momentOf(tx, m), *u); byFormer != 0 {
+		opened = min(cmp.Or(opened, byFormer), byFormer)
+		recoverAccount(tx, m, u)
+	}
 	return opened != 0 && removeFactorsSince(tx, m, u.ID, opened)
 }
 

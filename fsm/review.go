@@ -139,7 +139,7 @@ func (s *reviewStep) advance(review iam.Review) (_ iam.Review, more bool) {
 func (s *reviewStep) endIfLapsed(session iam.Session, client *iam.Client) {
 	r, strength := &s.tx.Reader, access.LoginOfSession(session).Strength
 	u, _ := r.User(session.UserID)
-	noLongerKept := session.Kept && !mayKeepSession(r, session, client)
+	noLongerKept := session.Kept && !access.MayKeepSession(r, session, client)
 	if !noLongerKept && !access.Lapsed(r, u, client, strength, session.Index) {
 		return
 	}

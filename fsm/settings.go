@@ -18,8 +18,8 @@ type ChangeSettings struct {
 // Kind implements Command.
 func (*ChangeSettings) Kind() Kind { return kindChangeSettings }
 
-// Revokes implements Command.
-func (*ChangeSettings) Revokes() bool { return false }
+// Revokes implements Command. Whether a ban on keystone login is new is known only where the command is applied.
+func (c *ChangeSettings) Revokes() bool { return c.Settings.NoCommandLineLogin }
 
 func (c *ChangeSettings) needsVersion() uint64 { return settingsNeed(c.Settings) }
 
@@ -56,5 +56,13 @@ func (c *ChangeSettings) apply(tx *store.Tx, m Meta) (any, error) {
 		next.InactiveFrom = cmp.Or(is.InactiveFrom, m.At)
 	}
 	tx.PutSettings(next)
+	endBannedLogins(tx, m, is, next)
 	return nil, nil
+}
+
+// endBannedLogins ends the sessions and tokens of keystone login when it is forbidden, so that lifting the ban revives none.
+func endBannedLogins(tx *store.Tx, m Meta, old, next iam.Settings) {
+	if next.NoCommandLineLogin && !old.NoCommandLineLogin {
+		_, _ = (&RevokeIssued{Client: iam.CommandLineClient}).apply(tx, m) // which refuses nothing
+	}
 }

@@ -147,7 +147,7 @@ func (c *RedeemSetupLink) apply(tx *store.Tx, m Meta) (any, error) {
 	if claim := access.ClaimMailbox(momentOf(tx, m), u); mailed && (claim != access.TakesAccount || !HasSecondFactor(&tx.Reader, u.ID)) {
 		claimMailbox(tx, m, &u, claim)
 	}
-	lostFactor := removeHelpDeskFactors(tx, m, u)
+	lostFactor := removeHelpDeskAdditions(tx, m, &u)
 	u.AwaitsFactor = (u.AwaitsFactor || lostFactor) && mailed // a link that is handed over proves as much as a setup code
 	suspendEmailCodes(tx, tx.FactorsOf(u.ID), mailed)         // one mailbox must not be both factors
 	password := NewPassword{Hash: iam.UnusableHash, Remember: len(u.PreviousHashes)}

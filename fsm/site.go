@@ -33,7 +33,9 @@ func (c *PutSite) event() Event {
 	return Event{"site.updated", c.Site.ID.String()}
 }
 
-func (c *PutSite) needsVersion() uint64 { return withField(!sameRow(c.Site, c.Site.InFormat1()), 5) }
+func (c *PutSite) needsVersion() uint64 {
+	return max(withField(!sameRow(c.Site, c.Site.InFormat1()), 5), securityNeeds(c.Site.Settings))
+}
 
 // Validate implements Command.
 func (c *PutSite) Validate() error { return c.Site.Check() }

@@ -27,6 +27,8 @@ func (c *PutSiteProfile) event() Event {
 	return Event{"site_profile.updated", c.Profile.Name}
 }
 
+func (c *PutSiteProfile) needsVersion() uint64 { return securityNeeds(c.Profile.Definition.Settings) }
+
 // Validate implements Command.
 func (c *PutSiteProfile) Validate() error { return c.Profile.Check() }
 

@@ -66,3 +66,9 @@ func followAddress(tx *store.Tx, m Meta, center *iam.Center, head iam.FeedHead) 
 	center.Link, center.LinkProblem = is, ""
 	granted(tx, m, "site.link_changed", "", []string{"-" + was, "+" + is})
 }
+
+// securityNeeds returns the command version that knows each of the settings which a site or a profile names.
+func securityNeeds(values iam.SecuritySettings) uint64 {
+	_, named := values[iam.CommandLineSetting]
+	return withField(named, 7)
+}

@@ -1,5 +1,7 @@
 package fsm
 
+import "github.com/keystone-auth/keystone/internal/access"
+
 // versionRule is a change in what an existing command does. Its value is the command version that introduced the change.
 // Declare each rule in this file, with a comment that says what changed.
 type versionRule uint64
@@ -23,6 +25,13 @@ const (
 	ruleLeakedStaysVoid         versionRule = 6 // a client's secrets, keys and certificates don't work again after its lock-down
 	ruleRecoveryEndsCredentials versionRule = 6 // replacing a password that somebody else may know ends what they could have added
 	ruleRemovedPasswordStaysOut versionRule = 6 // an import doesn't bring back a password that was removed
+)
+
+// Rules about the origin of credentials.
+const (
+	ruleOriginsAreChecked    versionRule = access.OriginsSince // makers' ranks are recorded; setup codes and sessions end with their origin
+	ruleReplacedSecretsEnd   versionRule = 7                   // a client's secret ends when keys, a certificate or a workload identity replace it
+	ruleCommandLineBanInFeed versionRule = 7                   // a site follows its center's KEYSTONE_COMMAND_LINE_LOGIN
 )
 
 // ruleFormerMembersStayProtected: a person whom a service removes from a protected role or group stays protected for a while.

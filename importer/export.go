@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -141,7 +142,7 @@ func (s *Snapshot) view(use func(*side) error) error {
 		return err
 	}
 	return s.Store.View(func(r *store.Reader) error {
-		settings, _ := r.Settings()
+		settings := access.SettingsForOthers(r)
 		return use(&side{Reader: r, index: meta.Index, now: meta.Time, settings: settings})
 	})
 }

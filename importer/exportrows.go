@@ -269,7 +269,7 @@ func legacyRows(_ *side, _ *target, s *iam.LegacySession) [][]any {
 // settingRows are what is the same for the whole cluster.
 func settingRows(s iam.Settings) [][]any {
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
-	return [][]any{
+	rows := [][]any{
 		{"access_token_seconds", number(s.AccessSeconds)},
 		{"audit_keep_count", number(s.AuditKeepCount)},
 		{"audit_keep_days", number(s.AuditKeepDays)},
@@ -280,6 +280,10 @@ func settingRows(s iam.Settings) [][]any {
 		{"service_token_seconds", number(s.ServiceSeconds)},
 		{"signing_algorithm", s.Algorithm},
 	}
+	if s.NoCommandLineLogin {
+		rows = append(rows, []any{bansCommandLine, "true"})
+	}
+	return rows
 }
 
 func auditRow(e iam.AuditEntry) []any {

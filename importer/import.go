@@ -85,7 +85,9 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	group.Go(func() error {
 		return send.all(groupCtx, batches, func() error { return send.deleteGoneGroups(groupCtx, s) })
 	})
-	err = group.Wait()
+	if err = group.Wait(); err == nil {
+		err = send.importCommandLineBan(ctx, s)
+	}
 	report.Seconds = time.Since(began).Seconds()
 	report.Finished = err == nil
 	if report.Resumed {

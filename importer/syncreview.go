@@ -28,10 +28,14 @@ func (y *syncer) reviewSource(ctx context.Context) error {
 	})
 }
 
-// reviewTablesWhenDue looks for second factors in the tables that the sync does not follow. conn must not be in a transaction.
+// reviewTablesWhenDue looks for second factors and a ban on keystone login in the tables that the sync does not follow.
+// conn must not be in a transaction.
 func (y *syncer) reviewTablesWhenDue(ctx context.Context, conn *pgx.Conn) error {
 	if time.Since(y.tablesReviewed) < max(y.o.FullEvery, guardEvery) {
 		return nil
+	}
+	if err := y.send.followCommandLineBan(ctx, y.source, conn); err != nil {
+		return err
 	}
 	now := Source{path: y.source.path}
 	if err := now.list(ctx, conn); err != nil {

@@ -87,8 +87,9 @@ type Entry struct {
 	// LoginIndex is the log index of the earlier sign-in, session or API key that is relied on; 0 if there is none.
 	LoginIndex uint64
 
-	unfinished bool  // the person has not done all iam.Browser.Steps
-	earlier    Login // that a ContinuedSession relies on
+	unfinished bool         // the person has not done all iam.Browser.Steps
+	earlier    Login        // that a ContinuedSession relies on
+	session    *iam.Session // that is continued; nil for other entries
 }
 
 // Strength is how strongly somebody has proven who they are.
@@ -120,6 +121,7 @@ const (
 	NotAssigned          Decision = "not_assigned"
 	AccessLapsed         Decision = "access_lapsed"
 
+	SessionTimedOut = Decision(iam.CauseSessionTimedOut)
 	UserBlocked     = Decision(iam.CauseUserBlocked)
 	FeedExpired     = Decision(iam.CauseFeedExpired)
 	ClockBehindFeed = Decision(iam.CauseClockBehindFeed)
@@ -160,9 +162,11 @@ func Admit(m Moment, e Entry) Decision {
 		return AccessLapsed
 	case m.applies(rules.provider) && lostProvider(m.State, u.ID, e.earlier):
 		return ProviderWithdrawn
+	case e.session != nil && m.applies(OriginsSince) && TimedOutWithBrowser(m.State, *e.session, m.Now):
+		return SessionTimedOut
 	case e.Client == nil:
 		return Admitted
-	case !e.Client.Active:
+	case !e.Client.Active, isBannedCommandLine(m, e.Client):
 		return ClientDisabled
 	case m.applies(rules.clientGrant) && e.Since < e.Client.SessionsFrom:
 		return ClientSessionsEnded
@@ -213,7 +217,7 @@ func InSession(r *store.Reader, s iam.Session) Entry {
 	l := LoginOfSession(s)
 	return Entry{
 		Occasion: ContinuedSession, User: u, Strength: l.Strength, earlier: l,
-		Client: ClientNamed(r, s.ClientID), Since: s.Index, LoginIndex: s.Index,
+		Client: ClientNamed(r, s.ClientID), Since: s.Index, LoginIndex: s.Index, session: &s,
 	}
 }
 

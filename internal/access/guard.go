@@ -170,6 +170,9 @@ func (a *Actor) obstacleTo(rule actionRule, t Target) *obstacle {
 			o = asHelpDesk
 		}
 	}
+	if o == nil {
+		o = a.cannotGiveForGood(rule, t)
+	}
 	return o.within(rule)
 }
 

@@ -73,7 +73,7 @@ var clientEffects = []struct {
 	purpose string
 	has     func(old, next *iam.Client) bool
 }{
-	{"open the application to more people (the fields \"allowed_groups\" and \"allowed_roles\")", admitsMore},
+	{"open the application to more people (the fields \"allowed_groups\" and \"allowed_roles\")", iam.AdmitsMore},
 	{"set how a client uses LDAP or RADIUS. Such a client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
 		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
 	}},
@@ -99,11 +99,6 @@ var clientEffects = []struct {
 	{"change the field \"saml.name_id\". The application identifies users by that field, so a change could sign people in to the wrong account", func(old, next *iam.Client) bool {
 		return !old.ID.IsZero() && nameIDOf(old) != nameIDOf(next)
 	}},
-}
-
-func admitsMore(old, next *iam.Client) bool {
-	added := len(iam.Without(next.AllowedRoles, old.AllowedRoles)) + len(iam.Without(next.AllowedGroups, old.AllowedGroups))
-	return old.Restricted() && (added > 0 || !next.Restricted())
 }
 
 // namesMoreRoles counts a first list too if the client has KeycloakTokens, which name Keystone's own roles only when they are listed.

@@ -28,16 +28,21 @@ func (a *Actor) hasEnds() bool {
 	return !a.holds.All && a.at.applies(temporaryScopesEnd) && (a.self.ExpiresAt != 0 || a.self.NextMembershipEnd(0) != 0)
 }
 
+// permissionsUntil returns the scopes that the actor's account keeps until that time.
+func (a *Actor) permissionsUntil(until iam.Time) iam.Permissions {
+	last := cmp.Or(until, math.MaxInt64) - 1
+	if a.self.ExpiredAt(last) {
+		return iam.Permissions{NoHelpDesk: a.holds.NoHelpDesk}
+	}
+	return a.permissionsOf(WithoutEndedMemberships(a.self, last))
+}
+
 // cannotOutlast refuses an actor who will lose one of the administrative scopes among these before that time.
 func (a *Actor) cannotOutlast(scopes []string, until iam.Time) *obstacle {
 	if !a.hasEnds() {
 		return nil
 	}
-	left := iam.Permissions{NoHelpDesk: a.holds.NoHelpDesk}
-	if last := cmp.Or(until, math.MaxInt64) - 1; !a.self.ExpiredAt(last) {
-		left = a.permissionsOf(WithoutEndedMemberships(a.self, last))
-	}
-	if scope := left.Outranking(Filter(scopes, a.holds.Grants)); scope != "" {
+	if scope := a.permissionsUntil(until).Outranking(Filter(scopes, a.holds.Grants)); scope != "" {
 		return forbidden("that scope without an end time", "you have the scope %s only for a limited time. This action could let you keep access after that time", scope)
 	}
 	return nil
@@ -52,7 +57,7 @@ func (a *Actor) cannotOutlastAs(u iam.User) *obstacle {
 }
 
 // cannotOutlastThrough is cannotOutlast for a role or a group. The administration of a site has no scope here, and neither has the
-// protected access that actors give to themselves, such as sudo. These must end with the permission to give them.
+// access that actors give to themselves, such as sudo. These must end with the permission to give them.
 func (a *Actor) cannotOutlastThrough(roleOrGroup iam.ID, toSelf bool, until iam.Time) *obstacle {
 	if !a.hasEnds() {
 		return nil
@@ -60,7 +65,8 @@ func (a *Actor) cannotOutlastThrough(roleOrGroup iam.ID, toSelf bool, until iam.
 	given := []iam.ID{roleOrGroup}
 	scopes := a.permissionsOf(iam.User{Roles: given, Groups: given}).Scopes
 	administersSite := slices.ContainsFunc(Memberships(a.at.State, given), func(m Membership) bool { return a.protection.administersSite(m.Group) })
-	if !a.memberships().withoutEnd[roleOrGroup] && (administersSite || (toSelf && a.protection.Protects(roleOrGroup))) {
+	gains := toSelf && (a.at.applies(givingNeedsLastingRights) || a.protection.Protects(roleOrGroup))
+	if !a.memberships().withoutEnd[roleOrGroup] && (administersSite || gains) {
 		scopes = slices.Concat(scopes, []string{iam.ScopeAdminUsers, iam.ScopeAdminRoles})
 	}
 	return a.cannotOutlast(scopes, until)
@@ -134,6 +140,6 @@ func MayGiveForGood(a *Actor, action string, scopes []string) error {
 // not meet iam.OpensAccounts, because a directory or a mail server of their own would let them in later.
 func (a *Actor) ForLastingChange() iam.Permissions {
 	by := a.holds
-	by.Temporary = holdsScopesForGood(a, Everybody) != nil
+	by.Temporary = a.IsTemporary()
 	return by
 }

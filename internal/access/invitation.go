@@ -46,8 +46,13 @@ func MayInvite(actor *Actor, groups []iam.ID) error {
 // MakerMayInvite decides whether the maker of an invitation could create it now.
 func MakerMayInvite(m Moment, i iam.Invitation) error {
 	maker := actorOfMaker(m, i.Maker)
-	if err := MayInvite(maker, i.Groups); err != nil || maker.holds.Grants(iam.ScopeAdminUsers) {
+	if err := MayInvite(maker, i.Groups); err != nil {
 		return err
+	}
+	// A temporary administrator could accept the invitation themselves, so they are limited like a temporary manager.
+	outlasts := m.applies(givingNeedsLastingRights) && maker.cannotOutlast([]string{iam.ScopeAdminUsers, iam.ScopeAdminRoles}, i.Until) != nil
+	if maker.holds.Grants(iam.ScopeAdminUsers) && !outlasts {
+		return nil
 	}
 	return maker.checkManagesUntil(i.Groups, i.Until)
 }

@@ -7,7 +7,7 @@ import (
 
 // SessionIsOpen tells whether a list of sessions shows the session.
 func SessionIsOpen(r *store.Reader, s iam.Session, now iam.Time) bool {
-	return s.ExpiresAt > now && !EndedByFactorRule(r, InSession(r, s))
+	return s.ExpiresAt > now && !TimedOutWithBrowser(r, s, now) && !EndedByFactorRule(r, InSession(r, s))
 }
 
 // BrowserIsOpen is SessionIsOpen for a browser. A sign-in that only waits for the notice or a new password counts, because the person

@@ -14,7 +14,8 @@ func permissionsOfMaker(m Moment, id iam.ID) iam.Permissions {
 		return iam.Permissions{Scopes: m.State.ScopeNames(client.Scopes)}
 	}
 	maker, _ := m.State.User(id)
-	if Admit(m, Entry{Occasion: TokenUse, User: maker}) != Admitted {
+	isLocked := maker.LockedUntil == iam.LockedByAdministrator && m.applies(OriginsSince)
+	if isLocked || Admit(m, Entry{Occasion: TokenUse, User: maker}) != Admitted {
 		return iam.Permissions{}
 	}
 	held := Resolve(m.State, maker)
@@ -28,54 +29,32 @@ func MakerCouldStillMake(m Moment, maker iam.ID, t iam.CredentialType, owner iam
 	return maker.IsZero() || MayActFor(NewActor(m, permissionsOfMaker(m, maker)), kind.ForOthers, OfUser(owner)) == nil
 }
 
+// ticketWorks is the check of a code's origin at each use.
+func ticketWorks(m Moment, code iam.EmailToken, t iam.CredentialType, owner iam.User) bool {
+	return !TicketEnded(m, code) && MakerCouldStillMake(m, code.Maker, t, owner)
+}
+
 // WorkingOneTimeCode returns the one-time code of a user, if it can be used now.
 func WorkingOneTimeCode(m Moment, u iam.User) (iam.EmailToken, bool) {
 	code, exists := m.State.EmailToken(iam.OneTimeCode, u.ID)
-	return code, exists && !TicketEnded(m, code) && MakerCouldStillMake(m, code.Maker, iam.TypeOneTimeCode, u)
+	return code, exists && ticketWorks(m, code, iam.TypeOneTimeCode, u)
 }
 
-// SetupCodeBeyondMaker tells whether the user has a setup code whose maker could not make it any more.
-func SetupCodeBeyondMaker(m Moment, u iam.User) bool {
+// WorkingSetupCode returns the setup code of a user, if it can be used now.
+func WorkingSetupCode(m Moment, u iam.User) (iam.EmailToken, bool) {
+	code, exists := m.State.EmailToken(iam.FactorCode, u.ID)
 	for _, made := range m.State.MadeFor(u.ID) {
-		if made.Type == iam.TypeSetupCode {
-			return !MakerCouldStillMake(m, made.Maker, made.Type, u)
+		if made.Type == iam.TypeSetupCode { // a code from before OriginsSince does not name its maker
+			code.Maker = cmp.Or(code.Maker, made.Maker)
 		}
 	}
-	return false
+	if !m.applies(OriginsSince) {
+		return code, exists && code.ExpiresAt > m.Now && MakerCouldStillMake(m, code.Maker, iam.TypeSetupCode, u)
+	}
+	return code, exists && ticketWorks(m, code, iam.TypeSetupCode, u)
 }
 
 // IsTicket tells whether a credential is a link or a code, which works only while its maker could still make it.
 func (c Credential) IsTicket() bool {
 	return c.Type == iam.TypeSetupLink || c.Type == iam.TypeSetupCode || c.Type == iam.TypeOneTimeCode
-}
-
-// OpenedByHelpDesk tells whether one of a user's credentials goes back to a link from somebody who works at the help desk,
-// and who could not create such a link for this user now.
-func OpenedByHelpDesk(m Moment, u iam.User) bool { return OpenedByHelpDeskAt(m, u) != 0 }
-
-// OpenedByHelpDeskAt returns when the first credential of OpenedByHelpDesk was chosen, or 0.
-func OpenedByHelpDeskAt(m Moment, u iam.User) (first iam.Time) {
-	for _, made := range m.State.MadeFor(u.ID) {
-		if made.Maker.IsZero() || (!signsInAlone(made.Type) && made.Type != iam.TypeSSHKey) {
-			continue
-		}
-		maker := NewActor(m, permissionsOfMaker(m, made.Maker))
-		if maker.holds.ActsAsHelpDesk() && maker.protection.OfUser(u) != "" && MayActFor(maker, CreateSetupLink, OfUser(u)) != nil {
-			first = min(cmp.Or(first, made.At), made.At)
-		}
-	}
-	return first
-}
-
-func signsInAlone(t iam.CredentialType) bool {
-	return t == iam.TypePassword || t == iam.TypeSitePassword || t == iam.TypePasskey || t == iam.TypeConnectedAccount
-}
-
-// LetsHelpDeskIn tells whether somebody who works at the help desk may be able to sign in with a credential, and so add other ones.
-func LetsHelpDeskIn(m Moment, made iam.MadeCredential) bool {
-	if !signsInAlone(made.Type) || made.Maker.IsZero() {
-		return false
-	}
-	holds := permissionsOfMaker(m, made.Maker)
-	return holds.ActsAsHelpDesk() && !holds.Everything()
 }

@@ -241,3 +241,9 @@ func (c Claim) Header() string {
 		return r
 	}, c.Name)
 }
+
+// AdmitsMore tells whether a change of the allowed roles and groups may open a client to more people.
+func AdmitsMore(old, next *Client) bool {
+	added := len(Without(next.AllowedRoles, old.AllowedRoles)) + len(Without(next.AllowedGroups, old.AllowedGroups))
+	return old.Restricted() && (added > 0 || !next.Restricted())
+}

@@ -115,6 +115,9 @@ var ClientAlgorithms = []string{"ES256", "EdDSA", "RS256", "PS256"}
 // CommandLineClient is the client_id of keystone login. The cluster creates this client when it is first needed.
 const CommandLineClient = "keystone-cli"
 
+// CommandLineSetting is the name of the setting that allows or forbids keystone login.
+const CommandLineSetting = "KEYSTONE_COMMAND_LINE_LOGIN"
+
 // MaxGrace bounds how long the secret before the last rotation is good, in seconds.
 const MaxGrace = 30 * 86400
 

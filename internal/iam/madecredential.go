@@ -36,4 +36,18 @@ type MadeCredential struct {
 	// EndsWithMaker says that a lock-down of the maker ends the credential.
 	EndsWithMaker bool `cbor:"6,keyasint,omitempty"`
 	ExpiresAt     Time `cbor:"7,keyasint,omitempty"` // as the credential does; 0 = never
+	// MadeAs is what the maker was at that time. Whatever becomes of the maker later does not change what they could do then.
+	MadeAs MakerRank `cbor:"8,keyasint,omitempty"`
 }
+
+// MakerRank sums up the permissions with which somebody has made a credential for another person.
+type MakerRank uint8
+
+// The ranks. Their numbers are stored.
+const (
+	RankUnknown   MakerRank = iota // the record is older than command version 7
+	RankOther                      // a permanent administrator, a provisioning service or the manager of a group
+	RankHelpDesk                   // support:users without admin:users
+	RankDeskAdmin                  // support:users and admin:users, but not all administrative scopes
+	RankTemporary                  // admin:users for a limited time
+)

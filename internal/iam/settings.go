@@ -55,6 +55,8 @@ type Settings struct {
 
 	NoPasswordGrant bool `cbor:"110,keyasint,omitempty"` // passwords are accepted on the sign-in page alone
 	NoPersonalKeys  bool `cbor:"180,keyasint,omitempty"` // only services have API keys
+	// NoCommandLineLogin forbids keystone login: nobody is admitted to the CommandLineClient.
+	NoCommandLineLogin bool `cbor:"940,keyasint,omitempty"`
 	// KeepIssuer says that the grants and the metadata which 0.1.0 had under /oauth2 name Issuer, as they did then, and not Provider.
 	KeepIssuer bool `cbor:"109,keyasint,omitempty"`
 

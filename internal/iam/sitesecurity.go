@@ -80,6 +80,7 @@ func zeroIsStrictest(v int64) int64 {
 var securitySettings = []securitySetting{
 	securitySwitch("KEYSTONE_PASSWORD_GRANT", func(s *Settings) *bool { return &s.NoPasswordGrant }),
 	securitySwitch("KEYSTONE_PERSONAL_API_KEYS", func(s *Settings) *bool { return &s.NoPersonalKeys }),
+	securitySwitch(CommandLineSetting, func(s *Settings) *bool { return &s.NoCommandLineLogin }),
 	{"KEYSTONE_SECOND_FACTOR", secondFactorStart, setSecondFactorStart, zeroIsNoLimit},
 	securityNumber("KEYSTONE_KNOWN_DEVICE_DAYS", lessIsStricter, func(s *Settings) *int64 { return &s.DeviceDays }),
 	securityNumber("MAX_LOGIN_ATTEMPTS", zeroIsNoLimit, func(s *Settings) *int64 { return &s.Lockout.Attempts }),

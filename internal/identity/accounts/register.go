@@ -119,6 +119,9 @@ func (s *Service) mayCreate(by iam.Permissions, n NewUser, u iam.User) error {
 		}
 		return nil
 	}
+	if n.WithoutPassword {
+		u.PasswordHash = iam.UnusableHash
+	}
 	return s.mayActFor(By{Permissions: by}, access.CreateUser, access.OfUserChange(iam.User{}, u))
 }
 

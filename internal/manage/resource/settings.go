@@ -90,7 +90,7 @@ func errSettingsNotShared() error {
 
 // permitSettings refuses settings by which the caller would get or give rights that they do not hold.
 func (s *Service) permitSettings(by iam.Permissions, old, next iam.Settings) error {
-	if err := iam.SettingsFields.Permit(s.forLastingChange(by), &old, &next, iam.SettingsFields.Differences(&old, &next)); err != nil {
+	if err := permitClusterFields(s, by, iam.SettingsFields, &old, &next, iam.SettingsFields.Differences(&old, &next)); err != nil {
 		return err
 	}
 	if len(wordsWithout(next.ClientRules.Resources, old.ClientRules.Resources)) > 0 && !by.Grants(iam.ScopeAdminUsers) {

@@ -170,8 +170,7 @@ func securityTexts(values iam.SecuritySettings) map[string]string {
 
 // requiredSecurity returns the security settings that a site with this definition is sent.
 func requiredSecurity(r *store.Reader, d iam.SiteDefinition) iam.SecuritySettings {
-	center, _ := r.Settings()
-	return center.WithSecurity(d.Settings).Security()
+	return access.SettingsForOthers(r).WithSecurity(d.Settings).Security()
 }
 
 func nameSelection(r *store.Reader, s iam.SiteSelection) api.SiteSelection {

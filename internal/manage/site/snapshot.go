@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/store"
@@ -79,8 +80,7 @@ func rowOf(c iam.FeedChange) Row {
 }
 
 func (s *snapshot) describe(r *store.Reader, people int) {
-	settings, _ := r.Settings()
-	settings = settings.WithSecurity(s.site.Settings)
+	settings := access.SettingsForOthers(r).WithSecurity(s.site.Settings)
 	epoch, _ := r.Epoch()
 	s.source, _ = r.FeedSource()
 	s.headChanged = max(s.site.Version, settings.Version, s.source.Version)

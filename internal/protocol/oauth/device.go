@@ -88,6 +88,9 @@ func (s *Service) deviceClient(ctx context.Context, auth ClientAuth) (*iam.Clien
 	if auth.ID == "" {
 		return nil, iam.Errorf(iam.InvalidRequest, "The parameter client_id is missing.")
 	}
+	if auth.ID == iam.CommandLineClient && s.View.Settings().NoCommandLineLogin {
+		return nil, iam.Errorf(iam.AccessDenied, "Signing in with keystone login is turned off (%s). Use the console, or run the command on a node.", iam.CommandLineSetting)
+	}
 	client, known := s.View.Client(auth.ID)
 	var err error
 	if !known { // it may have been made on another node a moment ago

@@ -152,6 +152,16 @@ var table = append([]Setting{
 		get: func(s *iam.Settings) string { return strconv.FormatBool(!s.NoPasswordGrant) },
 	},
 	{
+		Name: iam.CommandLineSetting, Default: "true", Want: "true or false",
+		Doc: "whether people can sign in with keystone login. Turning it off ends these sign-ins, and also reaches sites and the clusters that import this one",
+		set: func(s *iam.Settings, v string) error {
+			on, err := strconv.ParseBool(strings.ToLower(v))
+			s.NoCommandLineLogin = !on
+			return err
+		},
+		get: func(s *iam.Settings) string { return strconv.FormatBool(!s.NoCommandLineLogin) },
+	},
+	{
 		Name: "KEYSTONE_PERSONAL_API_KEYS", Default: "true", Want: "true or false",
 		Doc: "whether people can create and use API keys. Services can have API keys regardless of this setting",
 		set: func(s *iam.Settings, v string) error {

@@ -124,6 +124,7 @@ var samples = map[string]struct{ good, bad []string }{
 	"KEYSTONE_SECOND_FACTOR":          {[]string{"optional", "required"}, []string{"", "on"}},
 	"KEYSTONE_IMPORT_DEFAULT_ROLE":    {[]string{"true", "False"}, []string{"", "yes"}},
 	"KEYSTONE_PERSONAL_API_KEYS":      {[]string{"true", "False"}, []string{"", "yes"}},
+	"KEYSTONE_COMMAND_LINE_LOGIN":     {[]string{"true", "False"}, []string{"", "yes"}},
 	"KEYSTONE_PASSWORD_GRANT":         {[]string{"true", "False"}, []string{"", "yes"}},
 	"KEYSTONE_EMAIL_CODES":            {[]string{"true", "False"}, []string{"", "yes"}},
 	"KEYSTONE_SMS_URL":                {[]string{"https://sms.example.com/keystone?key=1", "http://localhost:9000", "http://[::1]:9000/sms"}, []string{"http://sms.example.com", "sms.example.com", "https://a:b@sms.example.com", "https://"}},

@@ -42,7 +42,7 @@ func LoginCommand() *cobra.Command {
 		Long: `Signs you in to a remote cluster. You confirm the sign-in in a browser. After that, commands with the same --url need no token.
 The command saves your tokens in your configuration folder. They stay there until you run keystone logout.
 
-The cluster creates the OAuth client ` + LoginClient + ` at the first login. To forbid these logins, disable that client.
+The cluster creates the OAuth client ` + LoginClient + ` at the first login. To forbid these logins, set KEYSTONE_COMMAND_LINE_LOGIN=false.
 The browser must run on this machine, unless an administrator has given that client the grant type device_code.`,
 		Example: `  keystone login --url https://auth.example.org
   keystone user list --url https://auth.example.org`,

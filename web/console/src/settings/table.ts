@@ -19,6 +19,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			KEYSTONE_IMPORT_DEFAULT_ROLE: "Database imports give the default role",
 			KEYSTONE_PERSONAL_API_KEYS: "People can have API keys",
 			KEYSTONE_PASSWORD_GRANT: "Allow the OAuth password grant",
+			KEYSTONE_COMMAND_LINE_LOGIN: "Allow signing in with keystone login",
 			KEYSTONE_SIGN_IN_IDLE_MINUTES: "Idle timeout (minutes)",
 			KEYSTONE_SIGN_IN_HOURS: "Maximum time signed in (hours)",
 			KEYSTONE_SIGN_IN_REMEMBER_DAYS: "“Stay signed in” (days)",

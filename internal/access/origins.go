@@ -1,0 +1,93 @@
+package access
+
+import (
+	"cmp"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// Whoever creates a setup link can use it, and then add credentials of their own. This file finds the accounts in which the help desk
+// or a temporary administrator may have done so. It judges the maker by the rank that was recorded with the credential.
+
+// OriginsSince is the command version since which credentials record the rank of their maker, and each use checks their origin.
+const OriginsSince = 7
+
+// RankOfMaker returns the rank with which a user or a client makes credentials now.
+func RankOfMaker(m Moment, id iam.ID) iam.MakerRank {
+	maker := NewActor(m, permissionsOfMaker(m, id))
+	switch holds := maker.holds; {
+	case holds.ActsAsHelpDesk() && !holds.Grants(iam.ScopeAdminUsers):
+		return iam.RankHelpDesk
+	case maker.cannotOutlast([]string{iam.ScopeAdminUsers, iam.ScopeAdminRoles}, noEnd) != nil:
+		return iam.RankTemporary
+	case holds.ActsAsHelpDesk() && !holds.Everything():
+		return iam.RankDeskAdmin
+	}
+	return iam.RankOther
+}
+
+func hasLimitedRank(made iam.MadeCredential) bool {
+	return made.MadeAs != iam.RankUnknown && made.MadeAs != iam.RankOther
+}
+
+func managesUsers(by iam.Permissions) bool {
+	return by.ActsAsHelpDesk() || by.Grants(iam.ScopeAdminUsers)
+}
+
+// mayHaveBeenHelpDesk judges a record without a rank. Its maker counts as help desk staff if they once managed users and no longer do,
+// because nothing says with which permissions.
+func mayHaveBeenHelpDesk(m Moment, made iam.MadeCredential, now iam.Permissions) bool {
+	if made.MadeAs != iam.RankUnknown {
+		return false
+	}
+	hasLeft := m.applies(OriginsSince) && !managesUsers(now) && m.State.RuleMarks(made.Maker).SetupLinks != 0
+	return now.ActsAsHelpDesk() || (hasLeft && !made.EndsWithMaker) // what is chosen with a link never ends with its maker
+}
+
+// OpenedByHelpDesk tells whether a credential of a protected user goes back to a link from the help desk or a temporary administrator,
+// who may not create such a link for this user.
+func OpenedByHelpDesk(m Moment, u iam.User) bool { return OpenedByHelpDeskAt(m, u) != 0 }
+
+// OpenedByHelpDeskAt returns when the first credential of OpenedByHelpDesk was chosen, or 0.
+func OpenedByHelpDeskAt(m Moment, u iam.User) iam.Time {
+	return firstOpening(m, u, func(made iam.MadeCredential, maker *Actor) bool {
+		wasLimited := hasLimitedRank(made) || mayHaveBeenHelpDesk(m, made, maker.holds)
+		if !wasLimited || maker.protection.OfUser(u) == "" {
+			return false
+		}
+		return made.MadeAs == iam.RankHelpDesk || MayActFor(maker, CreateSetupLink, OfUser(u)) != nil
+	})
+}
+
+// OpenedByFormerStaffAt is OpenedByHelpDeskAt for any user, protected or not, if the maker of the link no longer manages users.
+func OpenedByFormerStaffAt(m Moment, u iam.User) iam.Time {
+	return firstOpening(m, u, func(made iam.MadeCredential, maker *Actor) bool {
+		return hasLimitedRank(made) && !managesUsers(maker.holds)
+	})
+}
+
+// firstOpening returns the time of the oldest matching credential with which its maker may be able to act as the user, or 0.
+func firstOpening(m Moment, u iam.User, matches func(iam.MadeCredential, *Actor) bool) (first iam.Time) {
+	for _, made := range m.State.MadeFor(u.ID) {
+		if made.Maker.IsZero() || (!signsInAlone(made.Type) && made.Type != iam.TypeSSHKey) {
+			continue
+		}
+		if matches(made, NewActor(m, permissionsOfMaker(m, made.Maker))) {
+			first = min(cmp.Or(first, made.At), made.At)
+		}
+	}
+	return first
+}
+
+func signsInAlone(t iam.CredentialType) bool {
+	return t == iam.TypePassword || t == iam.TypeSitePassword || t == iam.TypePasskey || t == iam.TypeConnectedAccount
+}
+
+// LetsHelpDeskIn tells whether help desk staff or a temporary administrator may be able to sign in with a credential, and so add others.
+func LetsHelpDeskIn(m Moment, made iam.MadeCredential) bool {
+	if !signsInAlone(made.Type) || made.Maker.IsZero() {
+		return false
+	}
+	now := permissionsOfMaker(m, made.Maker)
+	return hasLimitedRank(made) || (mayHaveBeenHelpDesk(m, made, now) && !now.Everything())
+}
