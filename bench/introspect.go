@@ -201,11 +201,8 @@ func garbage(tokens []string) []string {
 	for i := range made {
 		made[i] = rot(tokens[i])
 		if i%2 == 0 {
-			head, signature := tokens[i], ""
-			if end := strings.LastIndexByte(tokens[i], '.'); end >= 0 {
-				head, signature = tokens[i][:end+1], tokens[i][end+1:]
-			}
-			made[i] = head + rot(signature)
+			signature := strings.LastIndexByte(tokens[i], '.') + 1 // all of a token without a dot
+			made[i] = tokens[i][:signature] + rot(tokens[i][signature:])
 		}
 	}
 	return made
