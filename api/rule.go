@@ -8,6 +8,7 @@ const (
 	RuleDuplicate          = "duplicate"             // an earlier row of the same file has the value
 	RuleEndpointScope      = "endpoint_scope"        // the token lacks the scope that every call of the endpoint needs
 	RuleClockWrong         = "clock_wrong"           // the node's clock is wrong, so it accepts administration only on its own machine
+	RuleBusy               = "busy"                  // the node is overloaded: send the request again after Retry-After
 	RuleNoEndpoint         = "no_endpoint"           // the node serves nothing at the path
 	RuleUnknownResource    = "unknown_resource"      // the resource in the path does not exist
 	RuleUnknownRole        = "unknown_role"          // no role has the name or id

@@ -18,7 +18,7 @@ type applyRequest struct {
 // the sending node, where a refusal costs no network traffic.
 func (p *proposer) forward(ctx context.Context, leader target, e entry) (fsm.Result, error) {
 	if !admit(p.forwards) {
-		return fsm.Result{}, iam.Unavailable(time.Second, "This node is busy with too many changes. Nothing was changed: try again in a moment.")
+		return fsm.Result{}, iam.Busy(time.Second, "This node is busy with too many changes. Nothing was changed: try again in a moment.")
 	}
 	defer func() { <-p.forwards }()
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)

@@ -52,7 +52,7 @@ func newProposer(m *members, client *rpcClient, machine *fsm.FSM, f *fences, g *
 // with the same request id, and the state machine applies it at most once.
 func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Command) (fsm.Result, error) {
 	if !admit(p.pending) {
-		return fsm.Result{}, iam.Unavailable(time.Second, "This node is busy with too many changes. Nothing was changed: try again in a moment.")
+		return fsm.Result{}, iam.Busy(time.Second, "This node is busy with too many changes. Nothing was changed: try again in a moment.")
 	}
 	defer func() { <-p.pending }()
 	if _, limited := ctx.Deadline(); !limited {
@@ -170,7 +170,7 @@ func (p *proposer) apply(ctx context.Context, e entry) (fsm.Result, error) {
 		return fsm.Result{}, errNotLeader // another one will lead
 	}
 	if !admit(p.applies) {
-		return fsm.Result{}, iam.Unavailable(time.Second, "The cluster is busy with too many changes. Nothing was changed: try again in a moment.")
+		return fsm.Result{}, iam.Busy(time.Second, "The cluster is busy with too many changes. Nothing was changed: try again in a moment.")
 	}
 	defer func() { <-p.applies }()
 	if p.disk.readOnly.Load() {

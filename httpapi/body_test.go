@@ -100,7 +100,7 @@ func TestBodiesHaveBounds(t *testing.T) {
 	}
 }
 
-// TestConnectionsAreBounded by address and in all; a trusted proxy speaks for many.
+// TestConnectionsAreBounded by address and in all; a trusted proxy speaks for many. Idle ones keep nobody out.
 func TestConnectionsAreBounded(t *testing.T) {
 	for name, trusted := range map[string]bool{"strangers": false, "a trusted proxy": true} {
 		t.Run(name, func(t *testing.T) { boundConnections(t, trusted) })
@@ -137,11 +137,24 @@ func boundConnections(t *testing.T, trusted bool) {
 		most = 8
 	}
 	for range 10 {
-		alive()
+		if !alive() {
+			t.Fatalf("%d idle connections keep a health check out", len(open))
+		}
 	}
-	if len(open) != most {
-		t.Errorf("trusted %t: %d connections are open, and not %d", trusted, len(open), most)
+	held := 0
+	for _, conn := range open {
+		_, _ = io.WriteString(conn, "GET /health/live HTTP/1.1\r\nHost: keystone.test\r\n\r\n")
+		if _, err := http.ReadResponse(bufio.NewReader(conn), nil); err == nil {
+			held++
+		}
 	}
-	open[0].Close()
-	testwait.Until(t, "the place of a closed connection", alive)
+	if held != most {
+		t.Errorf("trusted %t: %d connections are open, and not %d", trusted, held, most)
+	}
+	for _, conn := range open {
+		conn.Close()
+	}
+	testwait.Until(t, "closed connections give their places back", func() bool {
+		return strings.Contains(s.do(s.operator, call{method: "GET", path: "/metrics"}).body, "keystone_http_connections 0\n")
+	})
 }

@@ -27,6 +27,9 @@ func registerGauges(c Config) {
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_event_streams", Help: "Open event streams."}, func() float64 { n, _ := c.Events.Stats(); return float64(n) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "keystone_event_streams_dropped_total", Help: "Event streams that were closed because the reader was too slow."}, func() float64 { _, n := c.Events.Stats(); return float64(n) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "keystone_hash_refused_total", Help: "Logins that were refused because too many passwords were waiting to be checked."}, func() float64 { return float64(c.Hasher.Refused()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "keystone_sign_ins_busy_total", Help: "Sign-ins over HTTP, LDAP and RADIUS that were refused because the node was overloaded.",
+		}, func() float64 { return float64(c.Login.BusyRefusals()) }),
 	)
 }
 

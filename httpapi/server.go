@@ -63,8 +63,10 @@ type Config struct {
 	WithoutLease func() (notice string, answers bool)
 	// Impairment returns a fault that the node works with, because no other node can take over. The function may be nil.
 	Impairment func() error
-	Version    string
-	Node       string
+	// OthersCanHash tells whether another node is in service and can check passwords. Nil: none can.
+	OthersCanHash func(context.Context) bool
+	Version       string
+	Node          string
 	// Local is what only this node knows about its setup. Nil: nothing.
 	Local func() doctor.Local
 	// ProbeBackups says why the node could not write a scheduled backup. Nil: it makes none.
@@ -129,7 +131,8 @@ func (c Config) routes() []engine.Route {
 	followers := &live.API{Audit: c.Audit, Hub: c.Events, Store: c.Store}
 	monitors := &platform.API{
 		Cluster: c.Cluster, Hasher: c.Hasher, Registry: c.Registry, WithoutLease: c.WithoutLease, Impairment: c.Impairment, MetricsToken: c.MetricsToken, Node: c.Node, Version: c.Version,
-		OpenAPI: func() []byte { return OpenAPI(c.Version) },
+		OthersCanHash: c.OthersCanHash,
+		OpenAPI:       func() []byte { return OpenAPI(c.Version) },
 	}
 	return slices.Concat(tokens.Routes(), browsers.Routes(), people.Routes(), admins.Routes(), directories.Routes(), followers.Routes(), receivers.Routes(), hosts.Routes(), monitors.Routes())
 }

@@ -68,6 +68,7 @@ func serve(ctx context.Context, c config.Config, logs io.Writer) error {
 	room := config.MemoryOf(c.Memory, "/").SharedBy(c.NodesOnMachine)
 	room.ShareOut(&c.Node)
 	room.LimitHeap(log)
+	room.WarnIfTooSmall(&c.Node)
 	var dying sync.Mutex
 	c.Node.Fatal = func(err error) {
 		dying.Lock() // for good: the first reason is the one that counts

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"reflect"
 	"runtime"
@@ -47,7 +46,7 @@ func Handle[Req, Resp any](use func(context.Context, *Exchange, Req) (Resp, erro
 		if err := x.Decode(&req, form); err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(x.server.life, cmp.Or(x.Route.Timeout, RequestTimeout))
+		ctx, cancel := x.RequestContext()
 		defer cancel()
 		before := x.index
 		resp, err := use(ctx, x, req)

@@ -4,7 +4,6 @@ import (
 	"net"
 	"net/netip"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,7 +15,7 @@ type Connections struct {
 	PerPeer int // from one address, or one network of IPv6, trusted proxies excepted; 0: any number
 }
 
-// gate is a listener that immediately closes connections over the limit.
+// gate is a listener that keeps to the limits. It closes the longest idle connection for a new one, or the new one if none is idle.
 type gate struct {
 	net.Listener
 	*connectionCounts
@@ -26,7 +25,7 @@ type gate struct {
 // connectionCounts are shared by all listeners of a server, because the limits are those of one process.
 type connectionCounts struct {
 	mu   sync.Mutex
-	open int
+	open map[*heldConn]struct{}
 	from map[netip.Addr]int
 	told time.Time // time of the last warning
 }
@@ -43,13 +42,37 @@ func (g *gate) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		peer := g.peer(c)
-		reason := g.enter(peer)
-		if reason == "" {
-			return &heldConn{Conn: c, leave: func() { g.leave(peer) }}, nil
+		held := &heldConn{Conn: c, gate: g, peer: g.peer(c)}
+		held.idleSince.Store(idleClock())
+		reason := g.enter(held)
+		for reason != "" && g.closeLongestIdle(held.peer, reason) {
+			reason = g.enter(held)
 		}
-		g.refuse(c, peer, reason)
+		if reason == "" {
+			return held, nil
+		}
+		g.refuse(c, held.peer, reason)
 	}
+}
+
+// closeLongestIdle makes room under the limit that the reason names. It returns false if no connection is idle.
+func (g *gate) closeLongestIdle(peer netip.Addr, reason string) bool {
+	var longest *heldConn
+	var longestSince int64
+	g.mu.Lock()
+	for c := range g.open {
+		since := c.idleSince.Load()
+		makesRoom := reason == refusedInAll || c.peer == peer
+		if makesRoom && since > inUse && !c.streams.Load() && (longest == nil || since < longestSince) {
+			longest, longestSince = c, since
+		}
+	}
+	g.mu.Unlock()
+	if longest != nil && longest.idleSince.CompareAndSwap(longestSince, evicted) { // unless a request has just arrived
+		_ = longest.Close()
+		g.server.metrics.evictedConnections.Inc()
+	}
+	return longest != nil
 }
 
 // peer returns the key for the per-address limit. It is invalid for exempt connections, such as those of trusted proxies.
@@ -75,37 +98,33 @@ const (
 	refusedPeer  = "address"
 )
 
-func (g *gate) enter(peer netip.Addr) (reason string) {
+func (g *gate) enter(c *heldConn) (reason string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	bounds := g.server.Connections
-	switch {
-	case bounds.Most > 0 && g.open >= bounds.Most:
-		return refusedInAll
-	case bounds.PerPeer > 0 && peer.IsValid() && g.from[peer] >= bounds.PerPeer:
+	switch { // an address at its own limit must not close the connections of others
+	case bounds.PerPeer > 0 && c.peer.IsValid() && g.from[c.peer] >= bounds.PerPeer:
 		return refusedPeer
+	case bounds.Most > 0 && len(g.open) >= bounds.Most:
+		return refusedInAll
 	}
-	g.open++
+	if g.open == nil {
+		g.open = map[*heldConn]struct{}{}
+		g.from = map[netip.Addr]int{}
+	}
+	g.open[c] = struct{}{}
+	g.from[c.peer]++
 	g.server.connected.Add(1)
-	if peer.IsValid() {
-		if g.from == nil {
-			g.from = map[netip.Addr]int{}
-		}
-		g.from[peer]++
-	}
 	return ""
 }
 
-func (g *gate) leave(peer netip.Addr) {
+func (g *gate) leave(c *heldConn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.open--
+	delete(g.open, c)
 	g.server.connected.Add(-1)
-	if !peer.IsValid() {
-		return
-	}
-	if g.from[peer]--; g.from[peer] == 0 {
-		delete(g.from, peer)
+	if g.from[c.peer]--; g.from[c.peer] == 0 {
+		delete(g.from, c.peer)
 	}
 }
 
@@ -129,22 +148,6 @@ func (g *gate) refuse(c net.Conn, peer netip.Addr, reason string) {
 			"detail", "The node has reached its connection limit. "+
 				"To allow more connections, raise KEYSTONE_MAX_CONNECTIONS, and make sure that the system allows enough open files.")
 	}
-}
-
-// heldConn tells the gate once when it is closed.
-type heldConn struct {
-	net.Conn
-	leave  func()
-	closed atomic.Bool
-}
-
-// Close implements net.Conn.
-func (c *heldConn) Close() error {
-	if c.closed.Swap(true) {
-		return nil
-	}
-	defer c.leave()
-	return c.Conn.Close()
 }
 
 func newRefusedConnections() *prometheus.CounterVec {

@@ -17,6 +17,8 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
+	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // Exchange is one request and its answer on the way through the adapter.
@@ -36,6 +38,9 @@ type Exchange struct {
 
 	receipts  *fsm.Receipts  // of revocations; nil unless Route.Revokes
 	diagnosis *iam.Diagnosis // created on first use
+
+	waiter     *wait.Caller       // nil until RequestContext needs it
+	admissions []quorum.Admission // what the request has counted toward rate limits
 
 	presented string // the client_id that the caller named, true or not
 	proves    bool   // the access token is or should be bound to a key
@@ -66,7 +71,7 @@ func (s *Server) newExchange(ctx *fasthttp.RequestCtx, rt *Route) *Exchange {
 
 func (x *Exchange) release() {
 	x.Form.parameters = x.Form.parameters[:0] // the next request may have no form, and must not be read as this one
-	*x = Exchange{Form: x.Form, sent: x.forgetBody()}
+	*x = Exchange{Form: x.Form, sent: x.forgetBody(), admissions: x.admissions[:0]}
 	exchanges.Put(x)
 }
 
@@ -119,6 +124,7 @@ func (x *Exchange) call(h handler) {
 		x.leaveNothing()
 		x.refuse(err)
 	}
+	x.settleBusy(err)
 	x.refused(err)
 }
 

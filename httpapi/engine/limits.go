@@ -40,6 +40,7 @@ func (x *Exchange) admit(caller string, limits ...ratelimit.Limit) error {
 }
 
 func (x *Exchange) tellLimit(a quorum.Admission) error {
+	x.admissions = append(x.admissions, a)
 	x.limitHeaders(a)
 	return a.Refusal()
 }

@@ -22,6 +22,8 @@ type metrics struct {
 	held     atomic.Int64 // see Route.Held
 
 	refusedConnections *prometheus.CounterVec
+	evictedConnections prometheus.Counter
+	busy               prometheus.Counter
 
 	signInMetrics
 }
@@ -41,6 +43,12 @@ func newMetrics(c Config) *metrics {
 		tokens: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "tokens_generated_total", Help: "Tokens issued.",
 		}, []string{"type"}),
+		busy: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "keystone_http_requests_busy_total", Help: "Requests that were told to try again, because the node was overloaded.",
+		}),
+		evictedConnections: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "keystone_http_connections_evicted_total", Help: "Idle connections that were closed to make room for new ones.",
+		}),
 		refusedConnections: newRefusedConnections(),
 		signInMetrics:      newSignInMetrics(c.Registry),
 	}
@@ -50,7 +58,7 @@ func newMetrics(c Config) *metrics {
 	for _, kind := range []string{"access", "refresh", "service"} {
 		m.tokens.WithLabelValues(kind)
 	}
-	c.Registry.MustRegister(m.requests, m.duration, m.attempts, m.tokens, m.refusedConnections)
+	c.Registry.MustRegister(m.requests, m.duration, m.attempts, m.tokens, m.refusedConnections, m.evictedConnections, m.busy)
 	c.Registry.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_in_flight", Help: "Requests in progress."}, func() float64 { return float64(m.inFlight.Load()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_held", Help: "Number of long-polling requests that are waiting for new data. Remote sites send such requests, as do services that cache token checks. " +

@@ -69,6 +69,8 @@ func (x *Exchange) refused(err error) {
 func (x *Exchange) refusalType(refusal *iam.Error, actor string) string {
 	d, code := x.diagnosis, refusal.Code
 	switch {
+	case iam.IsBusy(refusal): // nobody has failed, and entries would add to the load
+		return ""
 	case code == iam.RateLimitExceeded:
 		return audit.LimitExceeded
 	case code == iam.InvalidClient, code == iam.ClientDisabled, code == iam.Forbidden && x.presented != "" && actor == "":

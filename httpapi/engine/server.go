@@ -23,6 +23,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/state/audit"
 	"github.com/keystone-auth/keystone/internal/state/view"
@@ -88,15 +89,16 @@ type Cluster interface {
 // Server serves the API. All fields are set by New.
 type Server struct {
 	Config
-	metrics  *metrics
-	public   *fasthttp.Server
-	operator *fasthttp.Server
-	mutual   *fasthttp.Server
-	life     context.Context // ends when the server is shut down, after its last request
-	end      context.CancelFunc
-	leaving  atomic.Bool // see Leave
-	bodies   bodyRoom
-	short    []shortRoute
+	metrics   *metrics
+	public    *fasthttp.Server
+	operator  *fasthttp.Server
+	mutual    *fasthttp.Server
+	life      context.Context // ends when the server is shut down, after its last request
+	end       context.CancelFunc
+	leaving   atomic.Bool // see Leave
+	bodies    bodyRoom
+	refreshes *wait.Queue
+	short     []shortRoute
 	// connected counts the connections of the public API.
 	connected        atomic.Int64
 	connectionCounts connectionCounts
@@ -110,7 +112,7 @@ type Server struct {
 
 // New makes a server of these routes, which serves nothing yet.
 func New(c Config, routes []Route) *Server {
-	s := &Server{Config: c}
+	s := &Server{Config: c, refreshes: newRefreshQueue()}
 	s.bodies.most = cmp.Or(c.BodyMemory, usualBodies)
 	fasthttp.SetBodySizePoolLimit(keptBody, keptBody) // else each connection keeps the largest answer that it ever gave
 	s.life, s.end = context.WithCancel(context.Background())
@@ -207,6 +209,7 @@ func (s *Server) listener(h fasthttp.RequestHandler) *fasthttp.Server {
 		ConnState: func(c net.Conn, state fasthttp.ConnState) {
 			s.unused.track(c, state)
 			followState(c, state)
+			noteStream(c, state)
 		},
 		ReadTimeout: 10 * time.Second, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout,
 		ReadBufferSize: maxHeader, MaxRequestBodySize: MaxImportBody,

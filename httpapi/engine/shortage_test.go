@@ -50,7 +50,7 @@ func TestListenersOutlastShortagesAndShareOneLimit(t *testing.T) {
 	if _, err := broken.Accept(); !errors.Is(err, syscall.EINVAL) {
 		t.Errorf("a broken listener says %v", err)
 	}
-	if reason := broken.(*gate).enter(l.(*gate).peer(accepted)); reason != refusedInAll {
+	if reason := broken.(*gate).enter(&heldConn{peer: l.(*gate).peer(accepted)}); reason != refusedInAll {
 		t.Errorf("a second listener has a limit of its own: %q", reason)
 	}
 }

@@ -53,6 +53,9 @@ type shortConn struct {
 	clientID string    // the last one in HTTP Basic, so that the next request need not make a string
 }
 
+// NetConn returns the connection below.
+func (c *shortConn) NetConn() net.Conn { return c.Conn }
+
 // followState is fasthttp's ConnState.
 func followState(c net.Conn, state fasthttp.ConnState) {
 	if secure, ok := c.(shortTLSConn); ok {

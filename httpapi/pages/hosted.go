@@ -2,7 +2,6 @@ package pages
 
 import (
 	"cmp"
-	"context"
 	"net/url"
 	"strings"
 
@@ -27,7 +26,7 @@ func (a *API) page(h hosted.Handler) engine.Endpoint {
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(x.Context(), cmp.Or(x.Route.Timeout, engine.RequestTimeout))
+		ctx, cancel := x.RequestContext()
 		defer cancel()
 		reply, err := a.Site.Serve(ctx, h, q)
 		if err != nil {
@@ -107,7 +106,7 @@ func (a *API) guess(x *engine.Exchange, username string) (settle func(error) err
 	if err := x.MayFail(g); err != nil {
 		return nil, nil, err
 	}
-	ctx, cancel := context.WithTimeout(x.Context(), cmp.Or(x.Route.Timeout, engine.RequestTimeout))
+	ctx, cancel := x.RequestContext()
 	leave, err := x.EnterQueue(ctx, g)
 	if err != nil {
 		cancel()

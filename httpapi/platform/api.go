@@ -2,6 +2,7 @@
 package platform
 
 import (
+	"context"
 	"slices"
 	"sync"
 
@@ -20,6 +21,8 @@ type API struct {
 	WithoutLease func() (notice string, answers bool)
 	// Impairment returns a fault that the node works with, because no other node can take over. The function may be nil.
 	Impairment func() error
+	// OthersCanHash tells whether another node is in service and can check passwords. Nil: none can.
+	OthersCanHash func(context.Context) bool
 	// MetricsToken is what whoever reads the metrics must present; none: they are open.
 	MetricsToken secret.Text
 	Version      string

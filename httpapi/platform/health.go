@@ -56,6 +56,12 @@ func (a *API) health(x *engine.Exchange) error {
 	if fresh && a.Cluster.ReadOnly() {
 		health.Notice, trouble = "The disks of the cluster are full: nothing can be changed, but reading still works. Free some space.", nil
 	}
+	// If every node left service for a fault that all share, token checks would fail too.
+	cannotHash := a.Hasher != nil && a.Hasher.Trouble() != nil
+	leavesSignInsToOthers := cannotHash && a.OthersCanHash != nil && a.OthersCanHash(x.Context())
+	if cannotHash && !leavesSignInsToOthers {
+		health.Notice = "Sign-ins with a password fail, because the processes for hashing passwords are failing, and no other node can take over."
+	}
 	unleased := false
 	if a.WithoutLease != nil && x.Current() && (!fresh || health.Leader == "") {
 		if notice, answers := a.WithoutLease(); answers {
@@ -70,7 +76,7 @@ func (a *API) health(x *engine.Exchange) error {
 	case health.Leader == "" && !unleased:
 	case !x.Current():
 		refusal = iam.Unavailable(time.Second, "This node is starting and has not caught up with the cluster yet.")
-	case a.Hasher != nil && a.Hasher.Trouble() != nil:
+	case leavesSignInsToOthers:
 		refusal = iam.Unavailable(time.Second, "This node cannot check passwords, because its processes for hashing passwords are failing. "+
 			"Ask another node.")
 	case !fresh && !unleased:

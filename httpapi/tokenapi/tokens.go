@@ -173,6 +173,11 @@ func (a *API) issue(ctx context.Context, x *engine.Exchange, grant string, r api
 		Scope:    r.Scope, Audience: slices.Concat(r.Audience, r.Resource), Client: client, Possession: possession, Origin: x.Origin(), Standard: x.Route.Standard,
 	}
 	diagnosis, guesses := x.DiagnoseGrant(&request), x.GuessesOf(&request)
+	leave, err := x.QueueGrant(ctx, &request)
+	if err != nil {
+		return oauth.Answer{}, err
+	}
+	defer leave()
 	if err := x.AdmitGrant(&request, guesses); err != nil {
 		return oauth.Answer{}, err
 	}

@@ -100,6 +100,14 @@ func Unavailable(retryAfter time.Duration, format string, args ...any) *Error {
 	return e
 }
 
+// Busy is the refusal of an overloaded node. It counts toward no lockout and no rate limit.
+func Busy(retryAfter time.Duration, message string) *Error {
+	return &Error{Code: TemporarilyUnavailable, Rule: RuleBusy, Message: message, RetryAfter: retryAfter}
+}
+
+// IsBusy tells whether err is a refusal that Busy has made.
+func IsBusy(err error) bool { return RuleOf(err) == RuleBusy }
+
 // Unwrap gives the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 

@@ -33,6 +33,7 @@ const (
 	RuleDuplicate     Rule = "duplicate"      // an earlier row of the same file has the value
 	RuleEndpointScope Rule = "endpoint_scope" // the token lacks the scope that every call of the endpoint needs
 	RuleClockWrong    Rule = "clock_wrong"    // the node can't tell whether an administrator's token has expired
+	RuleBusy          Rule = "busy"           // the node had no time for the request, and has changed nothing
 	RuleNoEndpoint    Rule = "no_endpoint"    // the node serves nothing at the path
 	RuleNewerFormat   Rule = "newer_format"   // a later release wrote the file
 )

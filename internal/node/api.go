@@ -27,11 +27,7 @@ import (
 // api makes the services and the HTTP interface over them.
 func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSealer, duties *leader.Jobs) *engine.Server {
 	c := n.config
-	c.Hasher.Fallback = func(err error) {
-		c.Logger.Warn("cannot start the processes for password hashing: logins will slow down other requests", "error", err)
-	}
-	hasher := secret.NewHasher(c.Hasher)
-	n.hasher = hasher
+	hasher := n.startHasher()
 	n.store.SetClock(n.cluster.Now)
 	replica := &state.State{Store: n.store, Proposer: n.proposals, CatchUp: n.cluster.ReadIndex, Lease: n.cluster.Read, Applied: n.cluster.Applied}
 	keys := vault.Keys{State: replica, Sealer: sealer, RSA: c.RSAKeys}
@@ -85,6 +81,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 		Center: n.center, Follower: n.follower, Callers: n.callers, SSH: &sshca.Service{Keys: keys, OAuth: tokens, Now: n.cluster.Now}, DisconnectDevices: n.disconnectDevices, ClusterListeners: n.clusterListeners,
 		Stated: n.agreement.stated, Local: n.localFacts, ProbeBackups: n.probeBackups, Safekeeping: n.safekeeper.forAPI(), Impairment: n.cluster.Impairment, WithoutLease: clusterView{Node: n.cluster, memory: memory}.WithoutLease, MetricsToken: c.MetricsToken, Version: c.Version, Node: c.Name,
 	}
+	api.OthersCanHash = (&otherHashers{node: n}).exist
 	if !c.NoLimits {
 		api.Limiter, api.Limits = n.quorum, func() ratelimit.Set { return settings.Limits(memory.Settings()) }
 		tokens.Limiter, tokens.Guesses = n.quorum, func() ratelimit.Limit { return api.Limits().ServiceToken }

@@ -43,3 +43,6 @@ func (c *endingConn) Close() error {
 	c.forget()
 	return c.Conn.Close()
 }
+
+// NetConn returns the connection below.
+func (c *endingConn) NetConn() net.Conn { return c.Conn }

@@ -10,7 +10,7 @@ import (
 type Fault struct {
 	Code  Code
 	Field string        // name of the input; "" = the form as a whole
-	Wait  time.Duration // for AccountLocked and TooManyTries: when to try again; 0 = unknown
+	Wait  time.Duration // for AccountLocked, TooManyTries and Busy: when to try again; 0 = unknown
 
 	KeyBits int // for SSHKeyWeak: the size of an RSA key; 0 = another type of key
 }
@@ -47,6 +47,7 @@ const (
 	AccountExpired     Code = "account_expired"
 	RegistrationClosed Code = "registration_closed"
 	Unavailable        Code = "unavailable"
+	Busy               Code = "busy"
 	NotFound           Code = "not_found"
 	NotSetUp           Code = "not_set_up"  // the cluster does not know its public address
 	BadRequest         Code = "bad_request" // an app sent what it should not
@@ -239,6 +240,8 @@ func (t *texts) sentence(f Fault) string {
 		return s.RegistrationClosed
 	case Unavailable:
 		return s.Unavailable
+	case Busy:
+		return t.Busy.TryAgain
 	case NotFound:
 		return s.NotFound
 	case NotSetUp:

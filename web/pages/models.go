@@ -43,6 +43,14 @@ type SignIn struct {
 	AskForReset bool      // no mail can be sent, so people who forgot their password have to ask somebody
 	FactorFrom  time.Time // end of the grace period for second factors; zero = there is none
 	Join        string    // where people enter the code of an invitation; "" = not offered
+
+	Retry Retry
+}
+
+// Retry lets the script of a busy sign-in page send the form again. With the zero value, the person has to do that.
+type Retry struct {
+	Key   string // decrypts the password that the script has kept
+	After time.Duration
 }
 
 // Provider is another service with which people can sign in. Its Form leads there.

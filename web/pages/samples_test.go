@@ -188,6 +188,7 @@ var samples = []sample{
 		},
 		"grace-period grace-period-set-up last-sign-in applications",
 	},
+	{"sign-in-busy", SignIn{Form: sent, Faults: []Fault{{Code: Busy}}, Retry: Retry{Key: "00", After: time.Second}}, "fault login-retry username password login-submit"},
 	{"login-without-mail", SignIn{Form: sent, AskForReset: true, FactorFrom: now}, "grace-period username password login-submit login-ask-for-reset"},
 	{
 		"api-keys",

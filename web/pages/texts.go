@@ -158,6 +158,9 @@ type texts struct {
 		Account, SitePassword, OnlyHere, Profile, Passkeys, SetupCode, SetupCodeHint string
 		WrongSetupCode, Blocked, FeedExpired, ClockBehind                            string
 	}
+	Busy struct {
+		TryAgain, Retrying string
+	}
 	FeedNotice struct {
 		Ending, Expired string
 	}

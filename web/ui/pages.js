@@ -1,5 +1,5 @@
 // Hosted pages work without this script. It shows passwords on request, keeps forms from being sent twice, copies
-// secrets, saves recovery codes, and prints invitations.
+// secrets, saves recovery codes, prints invitations, and repeats a sign-in for which Keystone was too busy.
 
 for (const button of document.querySelectorAll(".reveal")) {
 	const input = button.previousElementSibling;
@@ -67,4 +67,46 @@ const printSlip = document.getElementById("slip-print");
 if (printSlip) {
 	printSlip.hidden = false;
 	printSlip.addEventListener("click", () => print());
+}
+
+// The tab keeps the password until the next page, encrypted with a one-time pad. The pad leaves with the form, and
+// only a busy sign-in page brings it back. So neither the browser's storage nor a response reveals the password.
+const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+const fromHex = (text) => Uint8Array.from(text.match(/../g), (pair) => Number.parseInt(pair, 16));
+const xor = (bytes, pad) => bytes.map((byte, i) => byte ^ pad[i]);
+
+function keepPassword({ target: form, defaultPrevented }) {
+	if (defaultPrevented) {
+		return;
+	}
+	const padded = new Uint8Array(512).fill(32); // spaces, which hide the length
+	new TextEncoder().encodeInto(JSON.stringify(form.password.value), padded);
+	const pad = crypto.getRandomValues(new Uint8Array(padded.length));
+	sessionStorage.setItem("keystone-retry", toHex(xor(padded, pad)));
+	form.elements.retry_key?.remove();
+	form.append(Object.assign(document.createElement("input"), { type: "hidden", name: "retry_key", value: toHex(pad) }));
+}
+
+function retrySignIn(form, notice, kept) {
+	form.password.value = JSON.parse(new TextDecoder().decode(xor(fromHex(kept), fromHex(notice.dataset.key))));
+	const timer = setTimeout(() => form.requestSubmit(), Number(notice.dataset.after) + 500 * Math.random());
+	document.getElementById("fault").remove();
+	notice.hidden = false;
+	for (const takeOver of ["beforeinput", "submit"]) {
+		form.addEventListener(takeOver, () => clearTimeout(timer));
+	}
+	form.addEventListener("beforeinput", () => notice.remove());
+}
+
+try {
+	const kept = sessionStorage.getItem("keystone-retry");
+	sessionStorage.removeItem("keystone-retry");
+	const form = document.getElementById("login-submit")?.form;
+	const notice = document.getElementById("login-retry");
+	form?.addEventListener("submit", keepPassword);
+	if (notice && kept) {
+		retrySignIn(form, notice, kept);
+	}
+} catch {
+	// Storage is turned off, or the pad doesn't fit. The page then asks the person to try again.
 }

@@ -1,10 +1,12 @@
 package secret
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"os/exec"
 	"runtime"
@@ -12,18 +14,22 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
-// queuePerWorker is how many callers may wait for each worker: about four seconds of work with the
-// default parameters, after which a caller is better served by another node.
+// queuePerWorker is how many callers may wait for each worker. On a slow machine, the time limit of wait.Queue comes first.
 const queuePerWorker = 32
 
 // maxHeavyWaiting is how many callers may wait for a hash that takes far more memory than the policy.
 const maxHeavyWaiting = 4
 
-// retryAfter is what a caller is told who found the queue full.
+// retryAfter is what a caller is told whose helper has failed.
 const retryAfter = time.Second
+
+const busyMessage = "This node is too busy to check the password in time. Try again in a moment."
 
 // processKiB is what a process takes beside the memory of its hash.
 const processKiB = 16 << 10
@@ -47,6 +53,8 @@ type HasherConfig struct {
 	Niceness int
 	// Fallback is told, once, why hashes are computed in this process although there is a Program.
 	Fallback func(error)
+	// Log is told when hashes fail, are slow or are refused. It may be nil.
+	Log *slog.Logger
 }
 
 // places is for how many hashes under the policy there is memory.
@@ -54,23 +62,20 @@ func (c HasherConfig) places() int {
 	if c.MemoryKiB == 0 {
 		return math.MaxInt32
 	}
-	return max(1, int(min(c.MemoryKiB/c.place(), math.MaxInt32)))
+	return max(1, int(min(c.MemoryKiB/c.HelperKiB(), math.MaxInt32)))
 }
 
-// place is the memory of one hash under the policy.
-func (c HasherConfig) place() uint64 { return uint64(c.Params.MemoryKiB) + processKiB }
+// HelperKiB is the memory of one hash under the policy, with its process.
+func (c HasherConfig) HelperKiB() uint64 { return uint64(c.Params.MemoryKiB) + processKiB }
 
 // Hasher hashes and verifies passwords. Every call takes 64 MiB and a processor for a tenth of a
 // second, so without a bound a burst of logins would end the process; beyond the queue a caller is
 // refused at once.
 type Hasher struct {
 	params  Params
-	tickets chan struct{} // full when all workers are busy and the queue is full
-	workers chan struct{} // full when all workers are busy
-	heavy   chan struct{} // full while a hash runs that takes over twice the memory of the policy
-	line    chan struct{} // full when as many callers wait for that as may
-	place   uint64        // KiB that a worker may take
-	spare   int           // for how many more there is memory than there are workers
+	workers wait.Queue
+	heavy   wait.Queue // for hashes that take over twice the memory of the policy
+	memory  memoryShare
 	nobody  stored
 	peppers Peppers
 	refused atomic.Uint64
@@ -105,12 +110,10 @@ func NewHasher(c HasherConfig) *Hasher {
 	h := &Hasher{
 		params:  c.Params,
 		peppers: c.Peppers,
-		tickets: make(chan struct{}, c.Workers+c.Queue),
-		workers: make(chan struct{}, c.Workers),
-		heavy:   make(chan struct{}, 1),
-		line:    make(chan struct{}, 1+maxHeavyWaiting),
-		place:   c.place(),
-		spare:   c.places() - c.Workers,
+		workers: wait.Queue{Places: c.Workers, MaxWaiting: c.Queue, Message: busyMessage},
+		heavy:   wait.Queue{Places: 1, MaxWaiting: maxHeavyWaiting, Message: busyMessage},
+		memory:  memoryShare{total: int64(c.MemoryKiB), usual: int64(c.HelperKiB()), free: semaphore.NewWeighted(int64(c.MemoryKiB))},
+		health:  health{log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))},
 	}
 	if c.Program != nil {
 		h.helpers = &helpers{program: c.Program, niceness: c.Niceness, patience: helperTime, usualKiB: c.Params.MemoryKiB}
@@ -213,60 +216,27 @@ func (h *Hasher) Weak(hash string) bool {
 
 // Stats tells how many hashes are being computed and how many callers wait.
 func (h *Hasher) Stats() HasherStats {
-	running, admitted := int64(len(h.workers)), int64(len(h.tickets))
-	heavy := max(0, int64(len(h.line)-len(h.heavy)))
-	return HasherStats{Running: running, Waiting: max(0, admitted-running) + heavy}
+	running, waiting := h.workers.Len()
+	_, heavy := h.heavy.Len()
+	return HasherStats{Running: int64(running), Waiting: int64(waiting + heavy)}
 }
 
 // run computes one hash when its turn comes, and gives up on it when ctx ends. The hash itself cannot be interrupted: it
-// keeps its place until it is done, or until its process has had its time.
+// keeps its place until it is done, or until its process is found stuck.
 func (h *Hasher) run(ctx context.Context, job stored, password string) ([]byte, error) {
 	ctx, cancel := leaveTime(ctx)
 	defer cancel()
-	var held []chan struct{}
-	release := func() {
-		for _, room := range held {
-			<-room
-		}
+	release, err := h.awaitTurn(ctx, job)
+	if err != nil {
+		return nil, h.CountRefusal(err)
 	}
-	hold := func(room chan struct{}) error {
-		err := enter(ctx, room)
-		if err == nil {
-			held = append(held, room)
-		}
-		return err
-	}
-	places := 1
-	if job.memoryKiB/2 > h.params.MemoryKiB {
-		// The policy tells how much memory the operator gives to hashing. Imported hashes may ask for up to 1 GiB each: one
-		// of them at a time has to do, and it takes the places of as many others as its memory is worth. Who waits for that
-		// holds no ticket, or one account with such a hash could keep everybody else out.
-		if places = h.placesFor(job); places > cap(h.workers) {
-			return nil, errTooLittleMemory(job)
-		}
-		if !admit(h.line) {
-			return nil, h.errBusy()
-		}
-		held = append(held, h.line)
-		if err := hold(h.heavy); err != nil {
-			release()
-			return nil, err
-		}
-	}
-	if !admit(h.tickets) {
-		release()
-		return nil, h.errBusy()
-	}
-	held = append(held, h.tickets)
-	for range places {
-		if err := hold(h.workers); err != nil {
-			release()
-			return nil, err
-		}
-	}
+	began := time.Now()
 	done := make(chan derived, 1)
 	go func() { // ends with the hash
-		sum, err := h.derive(job, password, places)
+		sum, err := h.derive(job, password)
+		if err == nil {
+			h.health.succeeded(time.Since(began))
+		}
 		release()
 		done <- derived{sum, err}
 	}()
@@ -274,8 +244,40 @@ func (h *Hasher) run(ctx context.Context, job stored, password string) ([]byte, 
 	case d := <-done:
 		return d.sum, d.err
 	case <-ctx.Done():
-		return nil, errWaitedTooLong()
+		h.health.noteDuration(time.Since(began))
+		return nil, h.CountRefusal(h.workers.Refuse(ctx))
 	}
+}
+
+// awaitTurn waits for a worker, and for the memory that the hash needs.
+func (h *Hasher) awaitTurn(ctx context.Context, job stored) (release func(), err error) {
+	kib := int64(job.memoryKiB) + processKiB
+	leaveHeavy := func() {}
+	if job.memoryKiB/2 > h.params.MemoryKiB {
+		// Imported hashes may need up to 1 GiB each. They have a queue of their own, or one account could keep everybody else out.
+		if h.memory.total > 0 && kib > h.memory.total {
+			return nil, errTooLittleMemory(job)
+		}
+		if leaveHeavy, err = h.heavy.Enter(ctx); err != nil {
+			return nil, err
+		}
+	}
+	leaveWorker, err := h.workers.Enter(ctx)
+	if err != nil {
+		leaveHeavy()
+		return nil, err
+	}
+	releaseMemory, err := h.takeMemory(ctx, kib, true)
+	if err != nil {
+		leaveWorker()
+		leaveHeavy()
+		return nil, h.workers.Refuse(ctx)
+	}
+	return func() {
+		releaseMemory()
+		leaveWorker()
+		leaveHeavy()
+	}, nil
 }
 
 // restTime is what a hash leaves of a request's time for what comes after it. A change that has no time left for the
@@ -295,20 +297,11 @@ type derived struct {
 	err error
 }
 
-// placesFor is how many workers have to stand still for the memory of a hash.
-func (h *Hasher) placesFor(job stored) int {
-	need := int((uint64(job.memoryKiB) + processKiB + h.place - 1) / h.place)
-	return max(1, need-h.spare)
-}
-
 // derive computes a hash in a helper, and here where none can be started: logins that slow others down are
 // better than none. A hash on which a helper died is not tried here: it may have taken too much memory.
-func (h *Hasher) derive(job stored, password string, places int) ([]byte, error) {
+func (h *Hasher) derive(job stored, password string) ([]byte, error) {
 	if h.helpers == nil {
 		return job.derive([]byte(password)), nil
-	}
-	if places > 1 {
-		h.helpers.shrink(cap(h.workers) - places)
 	}
 	sum, err := h.helpers.derive(job, password)
 	if errors.Is(err, errNoHelper) {
@@ -316,17 +309,19 @@ func (h *Hasher) derive(job stored, password string, places int) ([]byte, error)
 		return job.derive([]byte(password)), nil
 	}
 	if err != nil {
-		h.health.failed(h.probe)
+		h.health.failed(err, h.probe)
 		return nil, &iam.Error{
 			Code: iam.TemporarilyUnavailable, RetryAfter: retryAfter, Message: "The password could not be checked on this node. Try again in a moment.", Cause: err,
 		}
 	}
-	h.health.succeeded()
 	return sum, nil
 }
 
 // Trouble is why no password can be checked on this node: several processes in a row ended or did not answer. Nil: they can.
 func (h *Hasher) Trouble() error { return h.health.trouble() }
+
+// Condition returns what an operator should know about hashing on this node.
+func (h *Hasher) Condition() Condition { return h.health.condition() }
 
 // probe computes a hash that nobody waits for, to find out whether that works again.
 func (h *Hasher) probe() bool {
@@ -343,40 +338,21 @@ func (h *Hasher) Close() {
 	}
 }
 
-// admit takes a place in room if there is one.
-func admit(room chan struct{}) bool {
-	select {
-	case room <- struct{}{}:
-		return true
-	default:
-		return false
-	}
+// RefuseIfBusy returns the refusal that a hash would get at once, or nil.
+func (h *Hasher) RefuseIfBusy(ctx context.Context) error {
+	return h.CountRefusal(h.workers.RefuseIfFull(ctx))
 }
 
-// Refused tells how many callers found the queue full.
+// Refused tells how many callers found the queue full, ran out of time, or were gone when their turn came.
 func (h *Hasher) Refused() uint64 { return h.refused.Load() }
 
-func (h *Hasher) errBusy() error {
-	h.refused.Add(1)
-	return iam.Unavailable(retryAfter, "Too many passwords are being checked on this node. Try again in a moment.")
-}
-
-// enter waits for a place in room.
-func enter(ctx context.Context, room chan struct{}) error {
-	select {
-	case room <- struct{}{}:
-	case <-ctx.Done():
-		return errWaitedTooLong()
+// CountRefusal counts err if it is the refusal of a queue that leads to this hasher. It returns err.
+func (h *Hasher) CountRefusal(err error) error {
+	if iam.IsBusy(err) {
+		h.refused.Add(1)
+		h.health.noteRefusal()
 	}
-	if ctx.Err() != nil { // both were ready, and nobody waits for the answer any more
-		<-room
-		return errWaitedTooLong()
-	}
-	return nil
-}
-
-func errWaitedTooLong() error {
-	return iam.Unavailable(retryAfter, "The password could not be checked in time. Try again in a moment.")
+	return err
 }
 
 // errTooLittleMemory tells an operator what to change; who logs in can do nothing about it.

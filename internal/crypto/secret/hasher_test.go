@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
@@ -46,8 +47,8 @@ func TestHashAndVerify(t *testing.T) {
 
 func TestHasherDefaults(t *testing.T) {
 	h := NewHasher(HasherConfig{Workers: 3})
-	if h.params != DefaultParams() || cap(h.workers) != 3 || cap(h.tickets) != 3+3*queuePerWorker {
-		t.Errorf("params %+v, workers %d, tickets %d", h.params, cap(h.workers), cap(h.tickets))
+	if h.params != DefaultParams() || h.workers.Places != 3 || h.workers.MaxWaiting != 3*queuePerWorker {
+		t.Errorf("params %+v, workers %d, queue %d", h.params, h.workers.Places, h.workers.MaxWaiting)
 	}
 	defer func() {
 		if recover() == nil {
@@ -60,7 +61,7 @@ func TestHasherDefaults(t *testing.T) {
 // A full queue refuses at once; a free worker lets the waiting ones in.
 func TestHasherRefusesBeyondQueue(t *testing.T) {
 	h := NewHasher(HasherConfig{Params: cheap, Workers: 1, Queue: 2})
-	occupy(h)
+	release := occupy(t, &h.workers)
 	results := make(chan error, 2)
 	for range 2 {
 		go func() {
@@ -79,7 +80,7 @@ func TestHasherRefusesBeyondQueue(t *testing.T) {
 	}
 	refused(t, h.VerifyNobody(t.Context(), "one too many"))
 
-	release(h)
+	release()
 	for range 2 {
 		if err := <-results; err != nil {
 			t.Errorf("a caller in the queue: %v", err)
@@ -89,14 +90,14 @@ func TestHasherRefusesBeyondQueue(t *testing.T) {
 
 func TestHasherWaitEndsWithContext(t *testing.T) {
 	h := NewHasher(HasherConfig{Params: cheap, Workers: 1, Queue: 1})
-	occupy(h)
+	release := occupy(t, &h.workers)
 	ctx, cancel := context.WithCancel(t.Context())
 	result := make(chan error, 1)
 	go func() { result <- h.VerifyNobody(ctx, "waits") }()
 	testwait.Until(t, "the hasher reaches the expected state", func() bool { return h.Stats().Waiting == 1 })
 	cancel()
 	refused(t, <-result)
-	release(h)
+	release()
 	if s := h.Stats(); s != (HasherStats{}) {
 		t.Errorf("a caller who gave up left %+v behind", s)
 	}
@@ -106,8 +107,7 @@ func TestHasherWaitEndsWithContext(t *testing.T) {
 // Imported hashes may ask for sixteen times the memory of the policy, so they run one at a time.
 func TestHasherRunsOneHeavyHashAtATime(t *testing.T) {
 	h := NewHasher(HasherConfig{Params: cheap, Workers: 4, Queue: 4})
-	h.line <- struct{}{}
-	h.heavy <- struct{}{}
+	release := occupy(t, &h.heavy)
 	ctx, cancel := context.WithCancel(t.Context())
 	result := make(chan error, 1)
 	go func() {
@@ -120,8 +120,7 @@ func TestHasherRunsOneHeavyHashAtATime(t *testing.T) {
 	}
 	cancel()
 	refused(t, <-result)
-	<-h.heavy
-	<-h.line
+	release()
 	if _, err := h.Verify(t.Context(), "$argon2id$v=19$m=130,t=1,p=1$"+someSalt+"$"+someHash, "runs"); err != nil {
 		t.Errorf("a heavy hash on its own: %v", err)
 	}
@@ -149,14 +148,13 @@ func TestHasherUnderLoad(t *testing.T) {
 }
 
 // occupy takes a worker, as a hash that goes on for as long as the test wants.
-func occupy(h *Hasher) {
-	h.tickets <- struct{}{}
-	h.workers <- struct{}{}
-}
-
-func release(h *Hasher) {
-	<-h.workers
-	<-h.tickets
+func occupy(t *testing.T, q *wait.Queue) (release func()) {
+	t.Helper()
+	release, err := q.Enter(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return release
 }
 
 func refused(t *testing.T, err error) {
@@ -170,10 +168,8 @@ func refused(t *testing.T, err error) {
 // One account with such a hash must not keep everybody else out.
 func TestHasherHeavyHashesLeaveTheQueueToOthers(t *testing.T) {
 	h := NewHasher(HasherConfig{Params: cheap, Workers: 1, Queue: 1})
-	for range cap(h.line) - 1 {
-		h.line <- struct{}{}
-	}
-	h.heavy <- struct{}{}
+	h.heavy.MaxWaiting = 1
+	occupy(t, &h.heavy)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	result := make(chan error, 1)
@@ -182,7 +178,7 @@ func TestHasherHeavyHashesLeaveTheQueueToOthers(t *testing.T) {
 		_, err := h.Verify(ctx, heavy, "waits")
 		result <- err
 	}()
-	testwait.Until(t, "the hasher reaches the expected state", func() bool { return len(h.line) == cap(h.line) })
+	testwait.Until(t, "the hasher reaches the expected state", func() bool { return h.Stats().Waiting == 1 })
 	if _, err := h.Verify(t.Context(), heavy, "finds the line full"); err == nil {
 		t.Error("any number of callers may wait for a heavy hash")
 	} else {
@@ -199,20 +195,22 @@ func TestHasherHeavyHashesLeaveTheQueueToOthers(t *testing.T) {
 // imported hash counts as what it needs.
 func TestHasherKeepsToMemory(t *testing.T) {
 	for mib, workers := range map[uint64]int{0: 16, 64: 1, 128: 1, 512: 6, 1024: 12, 4096: 16} {
-		if h := NewHasher(HasherConfig{Workers: 16, MemoryKiB: mib << 10}); cap(h.workers) != workers {
-			t.Errorf("in %d MiB %d hashes are computed at once, and not %d", mib, cap(h.workers), workers)
+		if h := NewHasher(HasherConfig{Workers: 16, MemoryKiB: mib << 10}); h.workers.Places != workers {
+			t.Errorf("in %d MiB %d hashes are computed at once, and not %d", mib, h.workers.Places, workers)
 		}
 	}
 	h := NewHasher(HasherConfig{Workers: 16, MemoryKiB: 512 << 10})
-	for mib, places := range map[uint32]int{64: 1, 256: 4, 400: 6} {
-		if got := h.placesFor(stored{memoryKiB: mib << 10}); got != places {
-			t.Errorf("a hash of %d MiB takes %d places, and not %d", mib, got, places)
+	for _, mib := range []uint32{64, 128, 256, 400} {
+		release, err := h.awaitTurn(t.Context(), stored{memoryKiB: mib << 10})
+		if got := h.memory.taken.Load(); err != nil || got != int64(mib<<10+processKiB) {
+			t.Fatalf("a hash of %d MiB takes %d KiB: %v", mib, got, err)
 		}
+		release()
 	}
 	_, err := h.Verify(t.Context(), "$argon2id$v=19$m=1048576,t=1,p=1$"+someSalt+"$"+someHash, "needs a gibibyte")
 	refused(t, err)
-	if h := NewHasher(HasherConfig{Workers: 2}); h.placesFor(stored{memoryKiB: 1 << 20}) != 1 {
-		t.Error("without a bound a large hash takes more than one place")
+	if _, err := NewHasher(HasherConfig{Workers: 2}).awaitTurn(t.Context(), stored{memoryKiB: 1 << 20}); err != nil {
+		t.Errorf("without a bound, a large hash is refused: %v", err)
 	}
 }
 
@@ -220,8 +218,8 @@ func TestHasherKeepsToMemory(t *testing.T) {
 // would be told that nobody knows.
 func TestHasherLeavesTimeForTheLog(t *testing.T) {
 	h := NewHasher(HasherConfig{Params: cheap, Workers: 1, Queue: 1})
-	occupy(h)
-	defer release(h)
+	release := occupy(t, &h.workers)
+	defer release()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	_, err := h.Hash(ctx, "waits")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -15,8 +16,8 @@ import (
 // idleHelper is how long a helper waits for work before it ends and gives its memory back.
 const idleHelper = 30 * time.Second
 
-// helperTime is how long a helper may take for a hash, which takes a tenth of a second of a processor: the slowest that
-// is taken from another system takes four. One that is stopped, or waits for a disk, must not keep a worker for ever.
+// helperTime is how long a helper may go without a heartbeat. One that is stopped, or waits for a disk, must not keep a worker forever.
+// A slow one may finish, because its replacement would be just as slow.
 const helperTime = 10 * time.Second
 
 // errNoHelper means that no helper could be started.
@@ -48,7 +49,10 @@ func ServeHashes(in io.Reader, out io.Writer) error {
 		if err != nil {
 			return fmt.Errorf("the password hashing process can't use the hash that the node sent: %w", err)
 		}
-		if err := answers.Encode(hashDone{hash.derive(job.Password)}); err != nil {
+		stopHeartbeat := startHeartbeat(out)
+		sum := hash.derive(job.Password)
+		stopHeartbeat()
+		if err := answers.Encode(hashDone{sum}); err != nil {
 			return fmt.Errorf("the password hashing process can't send its result back to the node: %w", err)
 		}
 		runtime.GC() // nobody waits now, and the next hash shall not take its memory beside that of this one
@@ -60,7 +64,7 @@ type helpers struct {
 	program  func() *exec.Cmd
 	niceness int
 	patience time.Duration // helperTime
-	usualKiB uint32        // of a hash under the policy; a helper that has taken far more is ended, for it would keep that
+	usualKiB uint32        // of a hash under the policy; a helper that has taken more is ended, for it would keep that
 
 	mu     sync.Mutex
 	idle   []*helper // the one used last at the end
@@ -70,6 +74,7 @@ type helpers struct {
 type helper struct {
 	cmd     *exec.Cmd
 	in      io.WriteCloser
+	out     *heartbeatReader
 	jobs    *json.Encoder
 	answers *json.Decoder
 	retire  *time.Timer
@@ -83,9 +88,14 @@ func (p *helpers) derive(job stored, password string) ([]byte, error) {
 			return nil, err
 		}
 		late := time.AfterFunc(p.patience, h.kill)
+		h.out.alive = func() {
+			if late.Stop() {
+				late.Reset(p.patience)
+			}
+		}
 		sum, err := h.derive(job.text, len(job.sum), password)
 		inTime := late.Stop()
-		if err == nil && inTime && job.memoryKiB/2 <= p.usualKiB {
+		if err == nil && inTime && job.memoryKiB <= p.usualKiB {
 			p.put(h)
 			return sum, nil
 		}
@@ -101,12 +111,12 @@ func (p *helpers) derive(job stored, password string) ([]byte, error) {
 		case !inTime:
 			return nil, fmt.Errorf("the process that computes password hashes did not answer within %s", p.patience)
 		case !used:
-			return nil, fmt.Errorf("the process that computes password hashes failed: %w", err)
+			return nil, fmt.Errorf("the process that computes password hashes failed (%s): %w", h.cmd.ProcessState, err)
 		}
 	}
 }
 
-// shrink ends idle helpers beyond so many, to make room for a hash that takes the memory of several.
+// shrink ends idle helpers beyond so many, to make room for a task that needs their memory.
 func (p *helpers) shrink(most int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -179,7 +189,10 @@ func startHelper(cmd *exec.Cmd, niceness int) (*helper, error) {
 	if err := startNice(cmd, niceness); err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoHelper, err)
 	}
-	return &helper{cmd: cmd, in: in, jobs: json.NewEncoder(in), answers: json.NewDecoder(out)}, nil
+	// If a Linux machine runs out of memory, the kernel should end a helper and not the node.
+	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", cmd.Process.Pid), []byte("1000"), 0o600)
+	watched := &heartbeatReader{from: out}
+	return &helper{cmd: cmd, in: in, out: watched, jobs: json.NewEncoder(in), answers: json.NewDecoder(watched)}, nil
 }
 
 func (h *helper) derive(hash string, bytes int, password string) ([]byte, error) {

@@ -24,6 +24,13 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
+	if len(os.Args) > 1 && os.Args[1] == "slow-hash-worker" {
+		stop := startHeartbeat(os.Stdout)
+		time.Sleep(slowHash + time.Second)
+		stop()
+		ServeHashes(os.Stdin, os.Stdout)
+		os.Exit(0)
+	}
 	os.Exit(m.Run())
 }
 
@@ -231,5 +238,43 @@ func TestServeHashesIsBounded(t *testing.T) {
 		if err := ServeHashes(strings.NewReader(job), new(strings.Builder)); err == nil {
 			t.Errorf("%s is computed", job)
 		}
+	}
+}
+
+func TestSlowHelperFinishesAndIsReported(t *testing.T) {
+	t.Parallel()
+	h := helped(t, 1)
+	program := h.helpers.program().Path
+	h.helpers.program = func() *exec.Cmd { return exec.Command(program, "slow-hash-worker") }
+	h.helpers.patience = slowHash
+	if _, err := h.Hash(t.Context(), "secret"); err != nil {
+		t.Fatal(err)
+	}
+	if c := h.Condition(); c.Failure != "" || c.Slow < slowHash {
+		t.Errorf("%+v", c)
+	}
+}
+
+func TestOtherHelpersTakeTheirMemoryFromHashing(t *testing.T) {
+	const share = 40 << 20
+	h := NewHasher(HasherConfig{Params: cheap, MemoryKiB: share >> 10, Program: helped(t, 1).helpers.program})
+	t.Cleanup(h.Close)
+	for _, c := range []struct {
+		reserved int64
+		idle     int
+	}{{share / 2, 1}, {share, 0}, {2 * share, 0}} {
+		if _, err := h.Hash(t.Context(), "leaves an idle helper"); err != nil {
+			t.Fatal(err)
+		}
+		release, err := h.Reserve(t.Context(), c.reserved)
+		if idle := len(h.helpers.waiting()); err != nil || idle != c.idle {
+			t.Fatalf("beside %d bytes, %d helpers keep their memory: %v", c.reserved, idle, err)
+		}
+		if c.idle == 0 {
+			ctx, cancel := context.WithTimeout(t.Context(), 400*time.Millisecond)
+			refused(t, h.VerifyNobody(ctx, "has no memory"))
+			cancel()
+		}
+		release()
 	}
 }

@@ -170,7 +170,7 @@ func TestUnusableHashCostsAsMuchAsAnyOther(t *testing.T) {
 		t.Errorf("Verify = %v, %v", ok, err)
 	}
 	// That the work is done shows in that it waits for a worker like any other.
-	h.workers <- struct{}{}
+	occupy(t, &h.workers)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := h.Verify(ctx, "garbage", "password"); errors.Is(err, ErrUnusableHash) {

@@ -85,19 +85,24 @@ func (s *Service) Authenticate(ctx context.Context, a Attempt) (access.Subject, 
 		return s.authenticateWithoutSession(ctx, a)
 	}
 	subject, err := s.authenticateThrottled(ctx, a)
-	return subject, s.withLockout(a, err)
+	return subject, s.busy.pace(ctx, s.withLockout(a, err))
 }
 
 func (s *Service) authenticateThrottled(ctx context.Context, a Attempt) (access.Subject, error) {
 	a.Peer = cmp.Or(a.Peer, new(Peer))
 	a.Peer.counted = true
+	if a.Password != "" && !a.mayRecall { // a remembered password needs no hash
+		if err := s.Hasher.RefuseIfBusy(ctx); err != nil {
+			return access.Subject{}, err
+		}
+	}
 	guess := s.guessOf(a)
 	if err := guess.Allow(); err != nil {
 		return access.Subject{}, err
 	}
 	leave, err := guess.Queue(ctx)
 	if err != nil {
-		return access.Subject{}, err
+		return access.Subject{}, s.Hasher.CountRefusal(err)
 	}
 	defer leave()
 	if a.mayRecall {
@@ -107,8 +112,12 @@ func (s *Service) authenticateThrottled(ctx context.Context, a Attempt) (access.
 			return *subject, nil
 		}
 	}
-	if a.endsInCode && s.isWholePassword(ctx, a) {
-		a.Password, a.Code = a.Password+a.Code, ""
+	if a.endsInCode {
+		if whole, err := s.isWholePassword(ctx, a); err != nil { // going on could count a right password as a wrong one
+			return access.Subject{}, err
+		} else if whole {
+			a.Password, a.Code = a.Password+a.Code, ""
+		}
 	}
 	began := s.State.Stamp(s.Now())
 	user, proofs, err := s.proveAndOpen(ctx, a, guess)

@@ -53,6 +53,7 @@ type Service struct {
 	Vault      vault.Keys // seals the NT hashes of device passwords
 	remembered rememberedPasswords
 	bursts     bursts
+	busy       busyRefusals
 	records    signInRecords
 }
 

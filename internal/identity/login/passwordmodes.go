@@ -83,13 +83,13 @@ func (s *Service) splitCode(name, typed string) (password, code string) {
 
 // isWholePassword tells whether the digits that splitCode took for a code are the end of the account's password. It costs a hash, also
 // for a name that nobody has. A directory's password is not tried, because the directory would count each right sign-in as a failure.
-func (s *Service) isWholePassword(ctx context.Context, a Attempt) bool {
+func (s *Service) isWholePassword(ctx context.Context, a Attempt) (bool, error) {
 	user, known, err := s.FindByName(s.MeantName(a.Name))
 	if err != nil {
-		return false // the sign-in meets the error too
+		return false, err
 	}
 	right, err := s.verify(ctx, user, known, a.Password+a.Code)
-	return err == nil && right.Fits
+	return right.Fits, err
 }
 
 // ChallengeOf returns the Attempt.Token with which a sign-in goes on if the client may now ask for a code, and "" after any other

@@ -3,9 +3,8 @@ package login
 import (
 	"context"
 	"sync"
-	"time"
 
-	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // Of one address so many token requests are worked on at a time, and so many wait: what an address may fail is known
@@ -13,7 +12,6 @@ import (
 const (
 	maxAtOnce  = 16
 	maxInQueue = 512
-	retryQueue = time.Second
 )
 
 // queues hold back the requests of callers who send many at once. The zero value is ready.
@@ -23,7 +21,7 @@ type queues struct {
 }
 
 type queue struct {
-	places chan struct{}
+	places wait.Queue
 	length int // those who have a place or wait for one
 }
 
@@ -35,21 +33,24 @@ func (q *queues) enter(ctx context.Context, caller string) (leave func(), err er
 	}
 	own := q.all[caller]
 	if own == nil {
-		own = &queue{places: make(chan struct{}, maxAtOnce)}
+		own = &queue{places: wait.Queue{
+			Places:     maxAtOnce,
+			MaxWaiting: maxInQueue,
+			Message:    "Too many sign-ins from this address are in progress: try again in a moment.",
+		}}
 		q.all[caller] = own
 	}
 	own.length++
-	full := own.length > maxAtOnce+maxInQueue
 	q.mu.Unlock()
-	if !full {
-		select {
-		case own.places <- struct{}{}:
-			return func() { <-own.places; q.leave(caller, own) }, nil
-		case <-ctx.Done():
-		}
+	leavePlace, err := own.places.Enter(ctx)
+	if err != nil {
+		q.leave(caller, own)
+		return nil, err
 	}
-	q.leave(caller, own)
-	return nil, iam.Unavailable(retryQueue, "Too many sign-ins from this address are in progress: try again in a moment.")
+	return func() {
+		leavePlace()
+		q.leave(caller, own)
+	}, nil
 }
 
 func (q *queues) leave(caller string, own *queue) {

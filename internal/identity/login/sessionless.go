@@ -34,6 +34,13 @@ func (s *Service) authenticateWithoutSession(ctx context.Context, a Attempt) (ac
 		}
 		subject, err = s.authenticateThrottled(ctx, a)
 	}
+	if iam.IsBusy(err) { // nobody has failed, and audit entries would add to the load
+		if client != nil && client.Protocol == iam.ProtocolRADIUS { // which sends no refusal that could be delayed
+			s.busy.count.Add(1)
+			return subject, err
+		}
+		return subject, s.busy.pace(ctx, err)
+	}
 	if err != nil && !d.Recorded && (!a.CanAskForCode || ChallengeOf(err, client) == "") { // see demandCode
 		user := cmp.Or(d.User, s.Whose(s.MeantName(a.Name)))
 		s.refused(a.Origin, user, iam.CodeOf(err), s.preferMissingAssignment(causeWithoutSession(err, client), user, client))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ops/safekeeping"
 	"github.com/keystone-auth/keystone/internal/state/view"
@@ -63,6 +64,8 @@ type Local struct {
 	// UntoldLogouts is outbox.Outbox.Untold. It may be nil.
 	UntoldLogouts func(*store.Reader) (failing []string, missed map[string][]iam.ID)
 
+	// Hashing returns the condition of each node by its name. It asks all nodes, and may be nil.
+	Hashing func() map[string]secret.Condition
 	// Listeners asks all nodes, and may be nil.
 	Listeners func() api.ClusterListeners
 	// RADIUSDrops returns by reason the addresses whose packets were dropped lately. It asks all nodes, and may be nil.
@@ -105,6 +108,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkNodes(cluster.Nodes)
 	e.checkClock()
 	e.checkSettings()
+	e.checkHashing()
 	e.checkRADIUS(d.View.RADIUSClients())
 	e.checkOutdatedSecrets()
 	e.checkListeners(len(d.View.RADIUSClients()) > 0)

@@ -100,6 +100,7 @@ var criticalTexts = []text{
 	{nodeTrouble, critical, "Nodes that cannot work normally: %d.", "Check the disks, clocks and firewalls of these nodes. The cluster status shows the cause.", showStatus, pageTrouble},
 	{certificateExpired, critical, "The TLS certificate expired on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
 	httpsNameMissingText,
+	hashingFailsText,
 	{certificateMissing, critical, "The certificate authority has not issued a TLS certificate yet.", "Check the log to see why the certificate request fails.", "", pageTLS},
 	{
 		registrationIsAdmin, critical, "Anybody can create an account, and every new account gets administrative rights.",
@@ -181,6 +182,7 @@ var warningTexts = []text{
 	devicePasswordsSuspendedText,
 	passwordAloneText,
 	reservedNameText, logoutFailingText, logoutMissedText,
+	hashingSlowText, hashingOverloadedText,
 	defaultAccountText,
 	storedWorkloadKeysText,
 	posixRangeFullText,

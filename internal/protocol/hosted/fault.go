@@ -55,6 +55,9 @@ func faultsOf(err error, now iam.Time) []pages.Fault {
 		f.Code = pages.TooManyTries
 	case iam.TemporarilyUnavailable:
 		f.Code = pages.Unavailable
+		if iam.IsBusy(err) {
+			f.Code = pages.Busy
+		}
 	default:
 		return nil
 	}
@@ -107,7 +110,7 @@ func statusOf(faults []pages.Fault) int {
 	switch faults[0].Code {
 	case pages.TooManyTries:
 		return http.StatusTooManyRequests
-	case pages.Unavailable:
+	case pages.Unavailable, pages.Busy:
 		return http.StatusServiceUnavailable
 	}
 	return http.StatusUnprocessableEntity

@@ -118,6 +118,7 @@ func (s *Site) askPassword(ctx context.Context, q *Request, r signin.Request, th
 	p := pages.SignIn{
 		Passkey: passkey, UnknownPasskey: q.unknown, Form: q.form(PathLogin), Username: c.Username, MayRemember: s.Settings().SignIn.MayRemember(), Remember: c.Remember, Faults: faults,
 	}
+	p.Retry = retryOf(q, faults)
 	if s.Login.Mailer.Configured() {
 		p.Forgot = q.onward(PathForgot)
 	}

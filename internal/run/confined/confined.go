@@ -34,6 +34,14 @@ func SetMemory(bytes int64) { usualMemory.Store(min(max(bytes, leastMemory), mos
 // Memory returns the usual limit of a helper in bytes.
 func Memory() int64 { return cmp.Or(usualMemory.Load(), mostMemory) }
 
+// Reserve waits until so much memory is free, and keeps it free until release is called.
+type Reserve func(ctx context.Context, bytes int64) (release func(), err error)
+
+var memorySource atomic.Pointer[Reserve]
+
+// TakeMemoryFrom makes this process's helpers reserve their memory before they start.
+func TakeMemoryFrom(reserve Reserve) { memorySource.Store(&reserve) }
+
 // LimitError says that a file has ended its helper. The text completes a sentence that begins with "the file".
 type LimitError struct {
 	Memory int64         // the limit in bytes, if the helper exceeded it
@@ -60,6 +68,8 @@ type Helper struct {
 	cmd    *exec.Cmd
 	memory int64
 	closed sync.Once
+
+	releaseMemory func() // nil if none is reserved
 }
 
 // Start waits until no other helper runs, and starts one for a registered reader. The caller must close it.
@@ -77,7 +87,12 @@ func Start(ctx context.Context, reader string, memory int64) (*Helper, error) {
 	return h, nil
 }
 
-func (h *Helper) start(ctx context.Context) error {
+func (h *Helper) start(ctx context.Context) (err error) {
+	if reserve := memorySource.Load(); reserve != nil {
+		if h.releaseMemory, err = (*reserve)(ctx, h.memory); err != nil {
+			return err
+		}
+	}
 	h.cmd.Args[0] = "keystone-reader"
 	h.cmd.Env = []string{"GOMAXPROCS=2"} // one thread reads, and one watches the memory
 	h.cmd.Stderr = io.Discard            // a crash report may quote the file
@@ -116,6 +131,9 @@ func (h *Helper) Close() {
 		if h.cmd.Process != nil {
 			h.kill()
 			_ = h.cmd.Wait() // which reports the kill
+		}
+		if h.releaseMemory != nil {
+			h.releaseMemory()
 		}
 		<-turn
 	})

@@ -108,3 +108,21 @@ func TestHelperStartsAfterTheProgramWasRemoved(t *testing.T) {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
+
+func TestHelperReservesItsMemory(t *testing.T) {
+	var reserved int64
+	TakeMemoryFrom(func(_ context.Context, bytes int64) (func(), error) {
+		reserved += bytes
+		return func() { reserved -= bytes }, nil
+	})
+	defer memorySource.Store(nil)
+	h, err := Start(t.Context(), "test", Memory())
+	if err != nil {
+		t.Fatal(err)
+	}
+	during := reserved
+	h.Close()
+	if during != Memory() || reserved != 0 {
+		t.Errorf("%d bytes were reserved, and %d still are", during, reserved)
+	}
+}

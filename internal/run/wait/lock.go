@@ -1,4 +1,4 @@
-// Package wait has the ways to wait that a context can end: locks, sleeps, broadcasts and time limits for slow work.
+// Package wait has the ways to wait that a context can end: locks, queues, sleeps, broadcasts and time limits for slow work.
 package wait
 
 import (

@@ -3,10 +3,11 @@ package archtest_test
 // libraries lists what each folder may import besides the standard library. A package without a row uses the row of the
 // nearest folder above it. If there is none, the package may import no library.
 var libraries = map[string][]string{
-	"internal/crypto/secret":     {"golang.org/x/crypto", "golang.org/x/text", "github.com/go-crypt/x", "github.com/go-json-experiment/json"},
+	"internal/crypto/secret":     {"golang.org/x/crypto", "golang.org/x/text", "golang.org/x/sync", "github.com/go-crypt/x", "github.com/go-json-experiment/json"},
 	"internal/crypto/token":      {"github.com/golang-jwt/jwt/v5", "github.com/go-jose/go-jose/v4", "github.com/go-json-experiment/json"},
 	"internal/ratelimit":         {"github.com/maypok86/otter/v2"},
 	"internal/text/typed":        {"golang.org/x/text"},
+	"internal/run/wait":          {"golang.org/x/sys"},
 	"internal/run/confined":      {"github.com/go-json-experiment/json"},
 	"internal/ratelimit/quorum":  {},
 	"internal/text/textfile":     {"golang.org/x/text"},

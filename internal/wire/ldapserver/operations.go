@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // passwordTimeout bounds a request that hashes a password or asks another directory.
@@ -111,13 +113,17 @@ func (c *conn) bind(r *request) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, passwordTimeout)
+	ctx, cancel := c.passwordContext()
 	defer cancel()
 	session, err := c.server.config.Directory.Bind(ctx, c.from, name, r.value)
 	if err == nil {
 		c.setSession(session)
 	}
 	return err
+}
+
+func (c *conn) passwordContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(wait.WithCaller(c.ctx, &wait.Caller{Conn: c.raw}), passwordTimeout)
 }
 
 func (c *conn) mayStartTLS() error {
@@ -174,7 +180,7 @@ func (c *conn) changePassword(value string) error {
 	if err := c.check(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, passwordTimeout)
+	ctx, cancel := c.passwordContext()
 	defer cancel()
 	return c.server.config.Directory.ChangePassword(ctx, c.from, c.session, change)
 }

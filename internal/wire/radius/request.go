@@ -6,11 +6,14 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"math"
+	"net"
 	"net/netip"
 	"slices"
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // peer is where a packet came from.
@@ -18,7 +21,8 @@ type peer struct {
 	address     netip.Addr
 	local       netip.Addr // the node's address to which it has sent; invalid if the system doesn't tell
 	radsec      bool
-	certificate string // its fingerprint, if it has shown one
+	conn        net.Conn // nil for UDP
+	certificate string   // its fingerprint, if it has shown one
 }
 
 // request is a packet whose sender has proved that it belongs to the client.
@@ -206,6 +210,9 @@ func (s *Server) answerPassword(r *request) reply {
 	verdict, err := s.backend.SignIn(r.ctx, a)
 	switch {
 	case err != nil:
+		if a.Challenge != "" && iam.IsBusy(err) { // the code is unused, and the device will repeat its request
+			s.challenges.put(r.stateKey(string(r.value(attrState))), challenge{a.Name, a.Challenge})
+		}
 		return reply{drop: DropUnavailable}
 	case verdict.Grant != nil:
 		return s.accept(r, *verdict.Grant, a.Name, nil, nil)

@@ -17,6 +17,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // Config is what a Server needs.
@@ -215,7 +217,7 @@ func (s *Server) ServeTLS(l net.Listener) error {
 }
 
 func (s *Server) serveConnection(plain net.Conn) error {
-	from := peer{address: hostOf(plain.RemoteAddr()), local: hostOf(plain.LocalAddr()), radsec: true}
+	from := peer{address: hostOf(plain.RemoteAddr()), local: hostOf(plain.LocalAddr()), radsec: true, conn: plain}
 	if _, drop := s.backend.Client(s.ctx, from.address); drop != "" { // a stranger gets no handshake
 		s.countDrop(from.address, drop)
 		return nil
@@ -282,7 +284,7 @@ func (s *Server) answer(raw []byte, from peer) (answer []byte, drop Drop) {
 			s.countDrop(from.address, drop)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), requestTimeout)
+	ctx, cancel := context.WithTimeout(wait.WithCaller(context.WithoutCancel(s.ctx), &wait.Caller{Conn: from.conn}), requestTimeout)
 	defer cancel()
 	r, drop := s.admitPacket(ctx, raw, from)
 	switch {

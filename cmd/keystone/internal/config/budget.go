@@ -17,14 +17,16 @@ import (
 // The memory of a node is shared out once, at its start: password hashes, tokens, connections and the heap would else
 // each take what a machine of any size has, and a container is killed for their sum.
 
-// What a node takes of its memory, as parts of the whole.
+// What a node takes of its memory, as parts of the whole. One half is for helper processes, and the other for the node's own process.
 const (
-	partHashes      = 2 // a half
+	partHashes = 2
+	partReader = 3 // is taken from the share of hashes while a helper process reads a file
+
+	// These lie within the node's own half.
 	partTokens      = 10
 	partConnections = 8
 	partBodies      = 16
 	partSearch      = 12
-	partReader      = 3 // only while a helper process reads a file
 )
 
 const (
@@ -90,8 +92,21 @@ func (m Budget) LimitHeap(log *slog.Logger) {
 	if !m.firm || os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
+	debug.SetMemoryLimit(int64(m.heapLimit()))
+}
+
+func (m Budget) heapLimit() uint64 {
 	rest := m.bytes - m.bytes/partHashes
-	debug.SetMemoryLimit(int64(rest - rest/8)) // the eighth is for what the collector does not see
+	return rest - rest/8 // the eighth is for what the collector does not see
+}
+
+// WarnIfTooSmall warns if a single helper process needs more than the share of all of them. Call it after LimitHeap.
+func (m Budget) WarnIfTooSmall(c *node.Config) {
+	needed := partHashes * max(c.Hasher.HelperKiB()<<10, uint64(confined.Memory()))
+	if m.bytes < needed {
+		c.Logger.Warn("this node has too little memory for its helper processes, and may exceed its limit", "mib", m.bytes>>20, "needed_mib", needed>>20,
+			"detail", "Give the node more memory, and raise KEYSTONE_MEMORY_MIB if you have set it.")
+	}
 }
 
 // groupLimit is the memory limit of this process's control group or of one above it (cgroups(7), versions 1 and 2), and 0

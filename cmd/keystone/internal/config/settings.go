@@ -275,7 +275,7 @@ var Settings = []Setting{
 		Set:  count(func(c *Config) *int { return &c.Node.Hasher.Workers }, 1, 1024),
 	},
 	{
-		Env: "KEYSTONE_HASH_QUEUE", Doc: "maximum number of passwords in the queue for hashing (default: 32 times KEYSTONE_HASH_WORKERS)",
+		Env: "KEYSTONE_HASH_QUEUE", Doc: "maximum number of passwords in the queue for hashing (default: 32 times KEYSTONE_HASH_WORKERS). However long the queue is, a sign-in waits for at most three seconds",
 		Want: "a whole number from 1 to 100000",
 		Set:  count(func(c *Config) *int { return &c.Node.Hasher.Queue }, 1, 100_000),
 	},
