@@ -273,7 +273,7 @@ func (s *fixtures) people(ctx context.Context, count int) (named []person, _ err
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("can't create the test users: %w", err)
+		return nil, fmt.Errorf("can't create the test users: %w", blameHashing(err))
 	}
 	return made, nil
 }
@@ -327,7 +327,7 @@ func (s *fixtures) sessions(ctx context.Context, people []person, count int) ([]
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the test users can't log in: %w", err)
+		return nil, fmt.Errorf("the test users can't log in: %w", blameHashing(err))
 	}
 	return made, nil
 }

@@ -117,6 +117,10 @@ func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Re
 			return errors.New("can't read the cluster's status, which needs administrator access")
 		}
 		streams, err := s.streams(ctx, d)
+		if errors.Is(err, errHashingTooSlow) {
+			r.concludeWithoutSteps(d, s.cluster)
+			return nil
+		}
 		if err != nil {
 			return err
 		}
@@ -129,10 +133,12 @@ func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Re
 			}
 			return step
 		})
+		crowd := s.measureCrowd(ctx)
 		if ctx.Err() != nil {
 			return errInterrupted
 		}
 		r.conclude(d, steps, s.cluster)
+		r.Sizing.Crowd = crowd
 		return nil
 	})
 }

@@ -58,7 +58,11 @@ func (z *Sizing) write(m *markup) {
 	for _, f := range z.Findings() {
 		m.put("<dt>%s</dt><dd>%s</dd>\n", f[0], f[1])
 	}
-	m.WriteString("</dl>\n</section>\n<figure>" + z.chart().SVG() + "</figure>\n")
+	m.WriteString("</dl>\n</section>\n")
+	if len(z.Steps) == 0 {
+		return
+	}
+	m.WriteString("<figure>" + z.chart().SVG() + "</figure>\n")
 	m.put(`<h2>Steps</h2><div class="scroll" role="region" aria-label="Steps" tabindex="0"><table><thead><tr>`)
 	header, rows := z.Table()
 	for _, name := range header {

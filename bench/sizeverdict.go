@@ -26,6 +26,8 @@ type Sizing struct {
 	SurvivesNodeDown bool    `json:"survives_node_down"`
 	CapacityNodeDown float64 `json:"capacity_node_down"` // an estimate
 	Steps            []Step  `json:"steps"`              // in the order in which they ran
+
+	Crowd *Crowd `json:"crowd,omitempty"` // nil if no step could run
 }
 
 // conclude adds the verdict. Each step becomes a round of the report, so that its errors and wrong answers are listed.
@@ -109,14 +111,21 @@ func (z *Sizing) Findings() [][2]string {
 	if z.Limit == "" {
 		limit = "not reached. To go further, raise --up-to."
 	}
-	return [][2]string{
+	findings := [][2]string{
 		{"Your load", z.Demand.describe(1)}, {"Room left", z.describeRoom()}, {"Limit", limit}, {"One node down", z.describeNodeDown()},
 	}
+	if z.Crowd != nil {
+		findings = append(findings, [2]string{"Crowd", z.Crowd.describe()})
+	}
+	return findings
 }
 
 func (z *Sizing) describeRoom() string {
+	if len(z.Steps) == 0 {
+		return "none. No load could be tried."
+	}
 	handled := fmt.Sprintf("The cluster handled %s of your load: %s.", percent(z.Capacity), z.Demand.describe(z.Capacity))
-	if steps := z.ByLoad(); z.Capacity == 0 && len(steps) > 0 {
+	if steps := z.ByLoad(); z.Capacity == 0 {
 		lowest := steps[0].Factor
 		handled = fmt.Sprintf("Even the lowest load that was tried failed. The test stopped at %s of your load: %s.", percent(lowest), z.Demand.describe(lowest))
 	}

@@ -78,7 +78,9 @@ func printSizing(out io.Writer, r *bench.Report) {
 	for _, row := range rows {
 		t.AppendRow(rowOf(row))
 	}
-	t.Render()
+	if len(rows) > 0 {
+		t.Render()
+	}
 	printRemarks(out, r)
 	fmt.Fprintf(out, "\n%-15s%s\n", "Verdict:", r.Sizing.Headline())
 	for _, f := range r.Sizing.Findings() {

@@ -52,8 +52,8 @@ func Check(b *testing.B, err error) {
 	}
 }
 
-// Start starts so many nodes of the program that BENCH_PROGRAM names, and creates Group.
-func Start(b *testing.B, nodes int) *Cluster {
+// Start starts so many nodes of the program that BENCH_PROGRAM names, and creates Group. Settings have the form NAME=value.
+func Start(b *testing.B, nodes int, settings ...string) *Cluster {
 	b.Helper()
 	ca, shared := testca.New(b), secret.NewClusterSecret()
 	c := &Cluster{Roots: ca.Pool, b: b, folder: b.TempDir()}
@@ -71,6 +71,7 @@ func Start(b *testing.B, nodes int) *Cluster {
 			"--tls-cert", filepath.Join(c.folder, "tls.crt"), "--tls-key", filepath.Join(c.folder, "tls.key"),
 		}
 		n.env = []string{"KEYSTONE_SECRET=" + shared.Reveal(), "KEYSTONE_LDAPS=" + n.LDAPS, "KEYSTONE_RADIUS=" + n.RADIUS}
+		n.env = append(n.env, settings...)
 		var err error
 		n.Operator, err = client.New("unix:" + filepath.Join(n.data, "keystone.sock"))
 		Check(b, err)

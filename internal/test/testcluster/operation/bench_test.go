@@ -55,7 +55,7 @@ func TestBenchSize(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := r.Sizing.Steps[0]
-	if len(first.Operations) != 5 || first.Nodes == nil || r.Sizing.SurvivesNodeDown {
+	if len(first.Operations) != 5 || first.Nodes == nil || r.Sizing.SurvivesNodeDown || r.Sizing.Crowd.SignedIn != r.Sizing.Crowd.People {
 		t.Errorf("%+v", r.Sizing)
 	}
 	for _, o := range first.Operations {
