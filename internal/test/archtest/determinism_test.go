@@ -64,9 +64,6 @@ var excused = map[string]map[string]string{
 		useOf + "os":      "it opens and replaces the file that holds the state",
 		useOf + "syscall": "it chooses the advice in an error message by what went wrong",
 	},
-	"store/syncdir_unix.go": {
-		useOf + "os": "whether a new file survives a power loss changes nothing of what is in it",
-	},
 	"store/userfilter.go": {
 		useOf + "hash/maphash": "shortens what searches compare in memory; no row holds it",
 	},
