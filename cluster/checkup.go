@@ -35,11 +35,13 @@ var (
 type checkupRequest struct {
 	TestDisk  bool   `cbor:"1,keyasint,omitempty"` // the followers of a stuck leader write nothing, so they don't know their speed
 	Complaint string `cbor:"2,keyasint,omitempty"` // the sender's fault, for nodes that can't connect to it and ask
+	Committed uint64 `cbor:"3,keyasint,omitempty"` // the commit index of a stalled leader
 }
 
 type checkupReply struct {
 	Healthy bool            `cbor:"1,keyasint,omitempty"`
 	Misses  []raft.ServerID `cbor:"2,keyasint,omitempty"` // the voters that this node cannot connect to
+	Behind  bool            `cbor:"3,keyasint,omitempty"` // its log ends before the request's commit index
 }
 
 // diagnosis is what a node has concluded from the answers of the voters.
@@ -87,9 +89,9 @@ func (c *checkup) aside() error {
 	return d.network
 }
 
-// Impairment returns an error if this node's disk is slow or its connections are blocked in one direction. Trouble returns that
-// error only if the other nodes can work without this one.
-func (n *Node) Impairment() error { return n.checkup.fault() }
+// Impairment returns an error if this node's disk is slow, its connections are blocked in one direction, or it leads and cannot
+// commit. Trouble returns that error only if the other nodes can work without this one.
+func (n *Node) Impairment() error { return cmp.Or(n.checkup.fault(), n.watchdog.fault()) }
 
 func (c *checkup) run(ctx context.Context) {
 	n := c.node
@@ -214,7 +216,10 @@ func (c *checkup) receive(ctx context.Context, from caller, request checkupReque
 	var reply checkupReply
 	var pings sync.WaitGroup
 	pings.Go(func() { _, reply.Misses = c.askVoters(ctx, "/ping", checkupRequest{}, pingTimeout) })
-	reply.Healthy = cmp.Or(n.Trouble(), c.fault()) == nil && (!request.TestDisk || n.disk.provesQuick(ctx))
+	reply.Healthy = cmp.Or(n.Trouble(), c.fault()) == nil && !n.applying.slow() && (!request.TestDisk || n.disk.provesQuick(ctx))
+	if r := n.members.raft.Load(); r == nil || r.LastIndex() < request.Committed {
+		reply.Behind = true
+	}
 	pings.Wait()
 	return reply, nil
 }

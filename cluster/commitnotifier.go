@@ -49,7 +49,7 @@ func (a *commitNotifier) committed() {
 
 // confirmed records a follower's progress from an AppendEntries request and its response.
 func (a *commitNotifier) confirmed(id raft.ServerID, to raft.ServerAddress, sent *raft.AppendEntriesRequest, heard *raft.AppendEntriesResponse) {
-	if a.off || !heard.Success || sent.PrevLogEntry == 0 && len(sent.Entries) == 0 { // a heartbeat says nothing of the log
+	if a.off || !heard.Success || isHeartbeat(sent) { // a heartbeat says nothing of the log
 		return
 	}
 	next := followed{address: to, like: *sent, index: sent.PrevLogEntry, term: sent.PrevLogTerm}

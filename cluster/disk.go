@@ -154,11 +154,10 @@ func (l carefulLog) persist(write func() error) error {
 
 // spaceCheck transfers the leadership when the leader runs low on disk space.
 type spaceCheck struct {
-	disk    *disk
-	nodeID  string
-	members *members
-	survey  func(ctx context.Context, s raft.Server) (report, error)
-	logger  *slog.Logger
+	disk       *disk
+	successors func(context.Context) []successor
+	transfer   func(context.Context, successor) error
+	logger     *slog.Logger
 }
 
 func (c *spaceCheck) run(ctx context.Context) {
@@ -168,22 +167,18 @@ func (c *spaceCheck) run(ctx context.Context) {
 		}
 		if s, found := c.roomierVoter(ctx); found {
 			c.logger.Error("giving up the leadership", "error", fmt.Errorf("the disk that holds %s is nearly full: free some space on this node", c.disk.folder),
-				"detail", fmt.Sprintf("This node is asking node %q to take over as leader, because that node has more free disk space.", nameOf(string(s.ID))))
-			// Left to itself, raft would choose by the log alone. A failure is tried again in the next round.
-			_ = await(ctx, c.disk.closed, c.members.raft.Load().LeadershipTransferToServer(s.ID, s.Address))
+				"detail", fmt.Sprintf("This node is asking node %q to take over as leader, because that node has more free disk space.", nameOf(string(s.server.ID))))
+			_ = c.transfer(ctx, s) // tried again in the next round
 		}
 	}
 }
 
 // roomierVoter finds a voter that would not hand the leadership back.
-func (c *spaceCheck) roomierVoter(ctx context.Context) (raft.Server, bool) {
-	for _, s := range c.members.servers() {
-		if string(s.ID) == c.nodeID || s.Suffrage != raft.Voter {
-			continue
-		}
-		if r, err := c.survey(ctx, s); err == nil && r.Room == roomy && r.Trouble == "" && (!r.LowDisk || c.disk.trouble() != nil) {
+func (c *spaceCheck) roomierVoter(ctx context.Context) (successor, bool) {
+	for _, s := range c.successors(ctx) {
+		if r := s.report; r.Room == roomy && r.Trouble == "" && (!r.LowDisk || c.disk.trouble() != nil) {
 			return s, true
 		}
 	}
-	return raft.Server{}, false
+	return successor{}, false
 }

@@ -23,6 +23,12 @@ func (n *Node) FirstLogIndex(t *testing.T) uint64 {
 	return first
 }
 
+// Raft lets tests bypass the checks that the node makes before it calls the library.
+func (n *Node) Raft() *raft.Raft { return n.members.raft.Load() }
+
+// MayHoldLease tells whether this node would grant a lease to the member.
+func (n *Node) MayHoldLease(nodeID string) bool { return n.leases.admitted(nodeID) }
+
 // BootTime is the clock of leases.
 func BootTime() time.Duration { return bootTime() }
 

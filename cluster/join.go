@@ -142,7 +142,7 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 	if from.nodeID != request.NodeID {
 		return joinReply{}, iam.Errorf(iam.Forbidden, "The node can't join, because its request and its TLS certificate have different node IDs. Please report this as a bug in Keystone.")
 	}
-	if err := a.mu.Acquire(ctx); err != nil {
+	if err := a.lockMembership(ctx); err != nil {
 		return joinReply{}, err
 	}
 	defer a.mu.Release()

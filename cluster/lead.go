@@ -21,12 +21,16 @@ type leadership struct {
 	yield  func(ctx context.Context)
 	logger *slog.Logger
 	ready  atomic.Bool
+	queued atomic.Int32 // terms that wait for the duties of an earlier one to end
 
 	mu      sync.Mutex
 	duties  []func(ctx context.Context)
 	current context.Context // nil while this node does not lead
 	running *sync.WaitGroup
 }
+
+// blocked tells whether a duty of an earlier term keeps this node from setting itself up.
+func (l *leadership) blocked() bool { return l.queued.Load() > 0 }
 
 // add registers a duty, and begins it at once if this node leads.
 func (l *leadership) add(duty func(ctx context.Context)) {
@@ -61,7 +65,9 @@ func (l *leadership) run(stop <-chan struct{}) {
 			end, over = cancel, next
 			go func() {
 				defer close(next)
+				l.queued.Add(1)
 				<-before
+				l.queued.Add(-1)
 				l.lead(ctx)
 			}()
 		}

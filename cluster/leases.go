@@ -42,9 +42,6 @@ type leases struct {
 	fences  *fences
 	callers *Callers
 
-	mu        sync.Mutex
-	committed []lease.Member // of the last configuration that was seen committed
-
 	known    atomic.Int64               // the last moment at which this node's state was known to be the latest; 0: never
 	slowed   atomic.Pointer[slowedTime] // nil unless the clock of a single node was set back
 	waiting  atomic.Pointer[slowedTime] // nil unless the clock is behind the state; see keepTimeRunning
@@ -334,14 +331,13 @@ func (l *leases) receive(_ context.Context, from caller, asked leaseRequest) (le
 
 // voters are the members as raft counts its majorities, committed or not.
 func (l *leases) voters() []lease.Member {
-	latest, _ := l.look()
-	return latest
+	return leaseMembers(l.members.servers())
 }
 
 // everybody returns the members that a confirmation waits for: those of the committed configuration and of the latest one.
 func (l *leases) everybody() []lease.Member {
-	latest, committed := l.look()
-	for _, m := range committed {
+	latest := l.voters()
+	for _, m := range leaseMembers(l.members.committedServers()) {
 		if !hasMember(latest, m.ID) {
 			latest = append(latest, m)
 		}
@@ -352,28 +348,14 @@ func (l *leases) everybody() []lease.Member {
 // admitted tells whether the node is a member of the configuration that is committed. One that an
 // election could undo must give nobody a lease: the next leader would not know of it.
 func (l *leases) admitted(nodeID string) bool {
-	_, committed := l.look()
-	return hasMember(committed, nodeID)
+	return hasMember(leaseMembers(l.members.committedServers()), nodeID) && l.members.has(nodeID)
 }
 
-func (l *leases) look() (latest, committed []lease.Member) {
-	r := l.members.raft.Load()
-	if r == nil {
-		return nil, nil
+func leaseMembers(servers []raft.Server) (all []lease.Member) {
+	for _, s := range servers {
+		all = append(all, lease.Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter})
 	}
-	future := r.GetConfiguration()
-	if future.Error() != nil {
-		return nil, nil
-	}
-	for _, s := range future.Configuration().Servers {
-		latest = append(latest, lease.Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter})
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.fsm.Applied() >= future.Index() { // entries of the configuration are applied like others
-		l.committed = latest
-	}
-	return latest, l.committed
+	return all
 }
 
 func hasMember(all []lease.Member, id string) bool {
@@ -393,7 +375,6 @@ func (l *leases) takeOver(ctx context.Context, barrier func(context.Context) err
 	if err := barrier(ctx); err != nil {
 		return err
 	}
-	l.look() // so that the members of the committed configuration are known
 	if l.term() != term {
 		return errNotLeader
 	}

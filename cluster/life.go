@@ -253,7 +253,7 @@ func (n *Node) close(ctx context.Context) error {
 	close(n.closed) // no proposals from here on
 	r := n.members.raft.Load()
 	if r != nil && r.State() == raft.Leader && n.damage() == nil && n.otherVoters() { // StepDown did not work, or the leadership came back
-		_ = bounded(ctx, func() { _ = r.LeadershipTransfer().Error() })
+		_ = bounded(ctx, func() { _ = n.Transfer(ctx) })
 	}
 	n.cancel()
 	if err := bounded(ctx, n.running.Wait); err != nil {

@@ -205,7 +205,7 @@ func (f drivenFollower) sendInParts(terms string) (accepted bool) {
 	tcp, err := raft.NewTCPTransport("127.0.0.1:0", nil, 0, time.Minute, io.Discard)
 	f.check(err)
 	defer tcp.Close()
-	leader := raftTransport{heartbeatTransport: trackHeartbeats(tcp), aside: func() error { return nil }, moved: new(whereabouts), commits: newCommitNotifier(nil, true)}
+	leader := raftTransport{heartbeatTransport: trackHeartbeats(tcp), aside: func() error { return nil }, moved: new(whereabouts), replicas: &replicas{members: new(members)}, commits: newCommitNotifier(nil, true)}
 	entries := entriesOf(terms)
 	for _, entry := range entries {
 		entry.Data = slices.Concat(entry.Data, make([]byte, maxAppendBytes/2))

@@ -38,6 +38,10 @@ type Node struct {
 	clock        *clockCheck
 	space        *spaceCheck
 	checkup      *checkup
+	watchdog     *watchdog
+	replicas     *replicas
+	lags         *lagCheck
+	applying     applyTimer
 	lender       *stateLender
 	log          *raftLog
 	recent       atomic.Pointer[recentLog] // nil before raft runs
@@ -94,6 +98,7 @@ func Start(_ context.Context, c Config) (*Node, error) {
 	n.running.Go(func() { n.leases.run(n.ctx) })
 	n.running.Go(func() { n.disk.speed.watchForPauses(n.ctx) })
 	n.running.Go(func() { n.checkup.run(n.ctx) })
+	n.running.Go(func() { n.watchdog.run(n.ctx) })
 	n.running.Go(n.sweepCallers)
 	return n, nil
 }
@@ -144,6 +149,9 @@ func (n *Node) wire() {
 	c, id := &n.config, n.self.nodeID
 	n.client = newRPCClient(n.mux)
 	n.checkup = newCheckup(n)
+	n.watchdog = &watchdog{node: n}
+	n.replicas = &replicas{members: n.members}
+	n.lags = &lagCheck{node: n}
 	n.lender = &stateLender{fsm: c.FSM, snapshots: c.Snapshots}
 	n.leases = newLeases(c, id, n.members, n.client, n.disk)
 	c.Callers.resume(n.leases, n.self.dir, c.CacheLeases)
@@ -159,13 +167,14 @@ func (n *Node) wire() {
 	n.admission.versionGate = n.versionGate
 	n.commits = newCommitNotifier(n.members, c.NoCommitNotices)
 	n.proposer = newProposer(n.members, n.client, c.FSM, fences, n.versionGate, n.commits, n.disk, n.Now, n.closed)
+	n.proposer.watchdog = n.watchdog
 	n.proposer.cutOff = n.readers.cutOff
 	n.proposer.clockAgreed = func() bool { return n.leadership.ready.Load() || n.HasLease() }
 	n.bootstrapper = &bootstrapper{self: n.self, client: n.client, logger: c.Logger, open: n.open}
 	n.leadership = &leadership{notify: make(chan bool, 16), setup: n.takeOver, yield: n.yield, logger: c.Logger}
 	n.clock = &clockCheck{nodeID: id, members: n.members, survey: survey.ask, now: c.Now, state: c.FSM.Time, jumped: n.leases.jumped, yield: n.yield, logger: c.Logger}
-	n.space = &spaceCheck{disk: n.disk, nodeID: id, members: n.members, survey: survey.ask, logger: c.Logger}
-	for _, duty := range []func(context.Context){n.clock.run, n.space.run, votes.run, n.commits.run} {
+	n.space = &spaceCheck{disk: n.disk, successors: n.askSuccessors, transfer: n.transferTo, logger: c.Logger}
+	for _, duty := range []func(context.Context){n.clock.run, n.space.run, votes.run, n.commits.run, n.lags.run} {
 		n.leadership.add(duty)
 	}
 
@@ -229,7 +238,7 @@ func (n *Node) open(founders []server) error {
 	logger := raftLogger(c.Logger, n.closed)
 	config := raftConfig(n.self.nodeID, c.Timings, n.leadership.notify)
 	config.Logger = logger
-	transport := newRaftTransport(n.mux, n.self.advertise, raftIOTimeout, n.disk, n.checkup, n.commits, n.skipApplied, logger)
+	transport := newRaftTransport(n, logger)
 	r, err := startRaft(config, c.FSM, historyGuard{carefulLog{n.log, n.disk, n.fail}, n}, c.Snapshots, transport, founders)
 	if err != nil {
 		return errors.Join(err, transport.Close())
@@ -298,7 +307,7 @@ func (n *Node) barrier(ctx context.Context) error {
 		return errNotLeader
 	}
 	defer n.commits.committed()
-	return await(ctx, n.closed, r.Barrier(0))
+	return n.watchdog.awaitEntry(ctx, r.Barrier(0))
 }
 
 func (n *Node) isFounder(name string) bool {
@@ -375,10 +384,10 @@ func (n *Node) Leader() string {
 // Applied is the index of the last log entry that this node has applied.
 func (n *Node) Applied() uint64 { return n.config.FSM.Applied() }
 
-// Trouble is what keeps this node from its work, in one sentence for the operator, or nil: damaged data, a full or slow
-// disk, a blocked cluster port or a wrong clock.
+// Trouble returns why this node cannot work, in one sentence for the operator, or nil: damaged data, a full or slow disk, a blocked
+// cluster port, a stall as the leader or a wrong clock.
 func (n *Node) Trouble() error {
-	return cmp.Or(n.dataTrouble(), n.disk.trouble(), n.checkup.aside(), n.leases.clockTrouble())
+	return cmp.Or(n.dataTrouble(), n.disk.trouble(), n.checkup.aside(), n.watchdog.aside(), n.leases.clockTrouble())
 }
 
 // ReadOnly tells whether nothing can be changed in the whole cluster, because most disks are full.
@@ -403,6 +412,8 @@ func (n *Node) Stats() Stats {
 	s.DiskFree, _ = freeBytes(n.disk.folder)
 	s.DiskFull = n.disk.trouble() != nil
 	s.DiskSlow, s.PortBlocked = n.disk.speed.slow(), n.checkup.latest.Load().network != nil
+	s.Stalled = n.watchdog.fault() != nil
+	s.Laggards = len(n.lags.laggards())
 	c := &n.leases.counts
 	s.HasLease, s.LeasesLost, s.ClockJumps = n.HasLease(), c.lost.Load(), c.jumps.Load()
 	s.ReadsAsked, s.ReadsRefused, s.ReadsStale = c.asked.Load(), c.refused.Load(), c.late.Load()

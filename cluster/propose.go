@@ -32,6 +32,7 @@ type proposer struct {
 	versionGate *versionGate
 	commits     *commitNotifier
 	disk        *disk
+	watchdog    *watchdog
 	now         func() iam.Time
 	clockAgreed func() bool // the voters have confirmed the clock of this leader
 	cutOff      func() bool // see readers.cutOff
@@ -185,7 +186,7 @@ func (p *proposer) apply(ctx context.Context, e entry) (fsm.Result, error) {
 	}
 	future := r.Apply(e.data, enqueueTimeout)
 	writing, end := p.disk.whileRoom(ctx)
-	err := await(writing, p.closed, future)
+	err := p.watchdog.awaitEntry(writing, future)
 	end()
 	if err != nil && ctx.Err() == nil && p.disk.readOnly.Load() {
 		return fsm.Result{}, errNoRoom(true)

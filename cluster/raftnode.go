@@ -77,7 +77,11 @@ func startRaft(c *raft.Config, machine *fsm.FSM, l historyGuard, snapshots raft.
 			return nil, fmt.Errorf("the first log entry cannot be written: %w", err)
 		}
 	}
-	r, err := raft.NewRaft(c, trimmingFSM{machine, cached}, cached, l, snapshots, transport)
+	observed := observedFSM{trimmingFSM{machine, cached}, &l.node.applying, l.node.members}
+	if err := observed.loadMembership(); err != nil {
+		return nil, fmt.Errorf("the members of the cluster cannot be read: %w", err)
+	}
+	r, err := raft.NewRaft(c, observed, cached, l, snapshots, transport)
 	if err != nil {
 		return nil, fmt.Errorf("the node cannot start Raft from its log: %w", err)
 	}

@@ -57,7 +57,7 @@ func (a *admission) remove(ctx context.Context, _ caller, request removeRequest)
 	if !a.members.leads() {
 		return removeReply{}, errNotLeader
 	}
-	if err := a.mu.Acquire(ctx); err != nil {
+	if err := a.lockMembership(ctx); err != nil {
 		return removeReply{}, err
 	}
 	defer a.mu.Release()

@@ -85,6 +85,9 @@ type Stats struct {
 	HasLease                             bool   // this node holds a lease
 	LeasesLost, ClockJumps               uint64 // since the start
 	ReadsAsked, ReadsRefused, ReadsStale uint64
+
+	Stalled  bool // this node cannot commit as the leader
+	Laggards int  // on the leader: members that cannot catch up
 }
 
 // reportRequest asks for a report, with the asking node's place in the log.
@@ -111,7 +114,9 @@ type report struct {
 	Trouble   string   `cbor:"30,keyasint,omitempty"` // see Node.Trouble
 	Room      room     `cbor:"31,keyasint,omitempty"` // on its disk
 
-	Impaired bool `cbor:"700,keyasint,omitempty"` // see Node.Impairment
+	Impaired   bool     `cbor:"700,keyasint,omitempty"` // see Node.Impairment
+	ApplyStuck bool     `cbor:"701,keyasint,omitempty"` // see applyTimer
+	Laggards   []string `cbor:"702,keyasint,omitempty"` // see lagCheck
 
 	OtherSettings []string `cbor:"21,keyasint,omitempty"` // see Config
 	DamagedCopies []string `cbor:"50,keyasint,omitempty"` // see Node.DamagedCopies
@@ -151,6 +156,8 @@ func (s statusPoller) receive(_ context.Context, _ caller, request reportRequest
 		HoldCommands: n.config.HoldCommands, DiskEncryption: n.config.DiskEncryption,
 	}
 	r.DamagedCopies = n.DamagedCopies()
+	r.ApplyStuck = n.applying.stuck()
+	r.Laggards = n.lags.laggards()
 	leased, conduct := n.leases.callers.Report()
 	r.Callers = leased
 	for _, slow := range conduct.Slow {
@@ -209,6 +216,7 @@ func (s statusPoller) status(ctx context.Context) Status {
 	}
 	heard, lastChange := n.heard(), n.config.FSM.Time()
 	clocks := make([]clockReading, len(servers))
+	laggards := make([][]string, len(servers))
 	var all sync.WaitGroup
 	for i, m := range servers {
 		all.Go(func() {
@@ -220,9 +228,11 @@ func (s statusPoller) status(ctx context.Context) Status {
 			}
 			clocks[i] = readClock(asked, r.Now, n.config.Now())
 			out.Nodes[i] = s.present(m, r)
+			laggards[i] = r.Laggards
 		})
 	}
 	all.Wait()
+	markLaggards(out.Nodes, slices.Concat(laggards...))
 	programs := map[string]bool{}
 	farthest := uint64(0)
 	for _, node := range out.Nodes {

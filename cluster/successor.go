@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -10,45 +11,72 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// successor is a voter that could take over the leadership.
+var errNoSuccessor = errors.New("leadership was not transferred: no other voting node answers and has caught up")
+
+// successor is a voter that has caught up, and so could take over the leadership. Only awaitSuccessor makes one.
 type successor struct {
 	server raft.Server
-	able   bool          // its disk and its connections work, and it keeps up with the log
+	report report
+	able   bool          // its disk and its connections work
 	calm   bool          // it reports no trouble at all. Under a leader with a wrong clock, the healthy nodes report trouble too
 	offset time.Duration // of its clock from this node's
 }
 
-// startTransfer hands the leadership to the healthiest voter. Raft would choose the first one with a complete log, even a dead one,
-// and two nodes with wrong clocks would pass the leadership back and forth forever.
-func (n *Node) startTransfer(ctx context.Context, r *raft.Raft) raft.Future {
-	voters := n.askSuccessors(ctx)
-	if len(voters) == 0 {
-		return r.LeadershipTransfer()
+// transferTo is the only caller of raft's transfer. Raft refuses all entries while it waits for the successor, and two transfers to
+// a node that lags can leave it refusing them for good (raft #696).
+func (n *Node) transferTo(ctx context.Context, s successor) error {
+	if err := n.watchdog.aside(); err != nil {
+		return err
 	}
-	best := bestSuccessor(voters).server
-	return r.LeadershipTransferToServer(best.ID, best.Address)
+	return await(ctx, n.ctx.Done(), n.members.raft.Load().LeadershipTransferToServer(s.server.ID, s.server.Address))
 }
 
-// askSuccessors returns the other voters that answer promptly, the quickest first.
-func (n *Node) askSuccessors(ctx context.Context) (voters []successor) {
-	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
-	defer cancel()
+// awaitSuccessor waits until the voter has stored all entries that this node has now, and has applied nearly all of them.
+func (n *Node) awaitSuccessor(ctx context.Context, s raft.Server) (_ successor, caughtUp bool) {
+	last := n.members.raft.Load().LastIndex()
 	applied := n.Applied()
+	for {
+		r, err := statusPoller{n}.ask(ctx, s)
+		if err != nil || r.ApplyStuck {
+			return successor{}, false
+		}
+		if n.replicas.get(s.ID, n.leases.term()).matched >= last && r.Applied+maxBehind >= applied {
+			return successor{
+				server: s,
+				report: r,
+				able:   !r.Impaired && r.Room == roomy,
+				calm:   r.Trouble == "" && !r.LowDisk,
+				offset: r.Now.Sub(n.config.Now()),
+			}, true
+		}
+		if !waitFor(ctx, renewalPause) {
+			return successor{}, false
+		}
+	}
+}
+
+// askSuccessors returns the other voters that answer promptly and have caught up, the quickest first. Raft's own choice could be a
+// dead node, and two nodes with wrong clocks would pass the leadership back and forth forever.
+func (n *Node) askSuccessors(ctx context.Context) (voters []successor) {
+	var others []raft.Server
+	nearest := maxAllowance
+	for _, s := range n.members.servers() {
+		if s.Suffrage == raft.Voter && string(s.ID) != n.self.nodeID {
+			others = append(others, s)
+			nearest = min(nearest, n.mux.latencies.allowance(string(s.Address)))
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout+nearest)
+	defer cancel()
 	var mu sync.Mutex
 	var all sync.WaitGroup
-	for _, s := range n.members.servers() {
-		if s.Suffrage != raft.Voter || string(s.ID) == n.self.nodeID {
-			continue
-		}
+	for _, s := range others {
 		all.Go(func() {
-			r, err := statusPoller{n}.ask(ctx, s)
-			if err != nil {
-				return
+			if voter, caughtUp := n.awaitSuccessor(ctx, s); caughtUp {
+				mu.Lock()
+				defer mu.Unlock()
+				voters = append(voters, voter)
 			}
-			able := !r.Impaired && r.Room == roomy && r.Applied+maxBehind >= applied
-			mu.Lock()
-			defer mu.Unlock()
-			voters = append(voters, successor{s, able, r.Trouble == "" && !r.LowDisk, r.Now.Sub(n.config.Now())})
 		})
 	}
 	all.Wait()

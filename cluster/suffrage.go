@@ -58,7 +58,7 @@ func (a *admission) suffrage(ctx context.Context, _ caller, request suffrageRequ
 	if !a.members.leads() {
 		return done{}, errNotLeader
 	}
-	if err := a.mu.Acquire(ctx); err != nil {
+	if err := a.lockMembership(ctx); err != nil {
 		return done{}, err
 	}
 	defer a.mu.Release()

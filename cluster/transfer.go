@@ -20,11 +20,14 @@ type transferRequest struct {
 
 // Transfer gives the leadership to another node that votes. It is for a node that leads.
 func (n *Node) Transfer(ctx context.Context) error {
-	r := n.members.raft.Load()
-	if r == nil || !n.members.leads() {
+	if !n.members.leads() {
 		return errNotLeader
 	}
-	if err := await(ctx, n.closed, n.startTransfer(ctx, r)); err != nil {
+	voters := n.askSuccessors(ctx)
+	if len(voters) == 0 {
+		return errNoSuccessor
+	}
+	if err := n.transferTo(ctx, bestSuccessor(voters)); err != nil {
 		return fmt.Errorf("leadership was not transferred: %w", err)
 	}
 	return nil
@@ -80,8 +83,7 @@ func (n *Node) TransferTo(ctx context.Context, name string) (leader string, err 
 
 // handOn is the leader's side.
 func (n *Node) handOn(ctx context.Context, _ caller, request transferRequest) (done, error) {
-	r := n.members.raft.Load()
-	if r == nil || !n.members.leads() {
+	if !n.members.leads() {
 		return done{}, errNotLeader
 	}
 	if request.Name == "" {
@@ -98,7 +100,16 @@ func (n *Node) handOn(ctx context.Context, _ caller, request transferRequest) (d
 	case !n.admission.answers(ctx, s):
 		return done{}, iam.Errorf(iam.Conflict, "Node %q does not answer, so it cannot become the leader.", request.Name)
 	}
-	return done{}, handedOn(await(ctx, n.closed, r.LeadershipTransferToServer(s.ID, s.Address)))
+	waiting, cancel := n.client.withTimeout(ctx, string(s.Address), stepDownTimeout)
+	defer cancel()
+	next, caughtUp := n.awaitSuccessor(waiting, s)
+	switch {
+	case !n.members.leads():
+		return done{}, errNotLeader
+	case !caughtUp:
+		return done{}, iam.Errorf(iam.Conflict, "Node %q has not caught up with the leader, so it cannot take over yet: check keystone cluster status.", request.Name)
+	}
+	return done{}, handedOn(n.transferTo(ctx, next))
 }
 
 func handedOn(err error) error {

@@ -21,18 +21,19 @@ type raftTransport struct {
 	inbox raftInbox
 	// trouble returns an error if this node cannot work as leader. The transport then sends nothing: raft's main loop may be stuck, and
 	// heartbeats, which bypass that loop, would keep a stalled leader in office.
-	trouble func() error
-	aside   func() error // as trouble, and nil where the others could not go on without this node
-	moved   *whereabouts
-	commits *commitNotifier
+	trouble  func() error
+	aside    func() error // as trouble, and nil where the others could not go on without this node
+	moved    *whereabouts
+	commits  *commitNotifier
+	replicas *replicas
 }
 
 // errSettling is told to raft, which tries again.
 var errSettling = errors.New("the peer's address is being changed, so the leader will send it the log entries later")
 
-// AppendEntries implements raft.Transport. Raft bounds a batch by the number of entries and gives it a fixed time, so over
+// appendInParts sends a request. Raft bounds a batch by the number of entries and gives it a fixed time, so over
 // a slow link a large one would fail for ever. It travels in parts, each a message that raft could have sent itself.
-func (t raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t raftTransport) appendInParts(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	rest := *args
 	for {
 		count := entriesPerMessage(rest.Entries)
@@ -55,6 +56,9 @@ func (t raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, ar
 				last, count = rest.Entries[count], count+1
 			}
 			rest.LeaderCommitIndex = min(rest.LeaderCommitIndex, rest.Entries[len(rest.Entries)-1].Index)
+		}
+		if resp.Success {
+			t.replicas.bulkMessages.Add(1)
 		}
 		rest.Entries, rest.PrevLogEntry, rest.PrevLogTerm = rest.Entries[count:], last.Index, last.Term
 	}
@@ -101,22 +105,38 @@ func (t raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, a
 	return t.NetworkTransport.RequestPreVote(id, to, args, resp)
 }
 
+// TimeoutNow implements raft.Transport. Raft refuses all entries until it returns, so it must not wait long for a successor that has
+// just failed. Raft does not read the response.
+func (t raftTransport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
+	sent := make(chan error, 1)
+	go func() { sent <- t.NetworkTransport.TimeoutNow(id, to, args, new(raft.TimeoutNowResponse)) }()
+	select {
+	case err := <-sent:
+		return err
+	case <-time.After(stepDownTimeout):
+		return context.DeadlineExceeded
+	}
+}
+
 // newRaftTransport does without pipelining. In raft 1.7.3 a pipeline whose reader has given up, after
 // a refusal or a newer term, can wait for ever to hand over an answer: the follower is then sent
 // heartbeats and no entries until the leader restarts, and Shutdown never ends (raft #612).
-func newRaftTransport(m *mux, advertise string, timeout time.Duration, d *disk, health *checkup, commits *commitNotifier, prepare func(*raft.AppendEntriesRequest), logger hclog.Logger) raftTransport {
-	t := raftTransport{moved: &m.identity.members.moved, commits: commits, heartbeatTransport: trackHeartbeats(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:                  &raftStream{queue: m.queues[protocolRaft], mux: m, advertise: advertise},
+func newRaftTransport(n *Node, logger hclog.Logger) raftTransport {
+	m := n.mux
+	t := raftTransport{moved: &n.members.moved, commits: n.commits, replicas: n.replicas, heartbeatTransport: trackHeartbeats(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		Stream:                  &raftStream{queue: m.queues[protocolRaft], mux: m, advertise: n.self.advertise},
 		MaxPool:                 3,
-		Timeout:                 timeout,
+		Timeout:                 raftIOTimeout,
 		Logger:                  logger,
 		MaxRPCsInFlight:         1, // no pipelining, see below
 		MsgpackUseNewTimeFormat: true,
 	}))}
-	t.inbox = newRaftInbox(m.identity.members, t.NetworkTransport.Consumer(), prepare, m.ctx.Done())
-	t.trouble = func() error { return cmp.Or(d.stalled(), health.aside()) }
-	t.aside = func() error { return cmp.Or(d.aside(), health.aside()) }
-	commits.send = t.AppendEntries
+	t.inbox = newRaftInbox(n.members, t.NetworkTransport.Consumer(), n.skipApplied, m.ctx.Done())
+	t.trouble = func() error {
+		return cmp.Or(n.disk.stalled(), n.checkup.aside(), n.watchdog.aside(), n.applying.trouble())
+	}
+	t.aside = func() error { return cmp.Or(n.disk.aside(), n.checkup.aside(), n.watchdog.aside()) }
+	n.commits.send = t.appendPart
 	return t
 }
 
@@ -156,9 +176,10 @@ func (n name) String() string { return string(n) }
 type members struct {
 	// resuming means that this node has a configuration on disk. Until raft has read it, the node accepts no peer as a member, and must not
 	// be mistaken for an empty node.
-	resuming bool
-	raft     atomic.Pointer[raft.Raft]
-	moved    whereabouts
+	resuming  bool
+	raft      atomic.Pointer[raft.Raft]
+	moved     whereabouts
+	committed atomic.Pointer[committedMembership]
 	// heardTerm is the term of a new leader's heartbeat. While the disk hangs, raft stays in an earlier term, with its old leader.
 	heardTerm atomic.Uint64
 }

@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// committedMembership is the last membership that the state machine has applied. Raft 1.7.3 reveals only the latest one, which an
+// election may still undo, and always gives its index as 0.
+type committedMembership struct {
+	index   uint64
+	servers []raft.Server
+}
+
+// setCommitted ignores the older memberships that raft may deliver again after a restart.
+func (m *members) setCommitted(index uint64, configuration []byte) {
+	if known := m.committed.Load(); known == nil || known.index <= index {
+		m.committed.Store(&committedMembership{index, raft.DecodeConfiguration(configuration).Servers})
+	}
+}
+
+func (m *members) committedServers() []raft.Server {
+	if known := m.committed.Load(); known != nil {
+		return known.servers
+	}
+	return nil
+}
+
+// lockMembership takes a.mu and waits until the latest membership is committed. Otherwise a repeated request would find its own
+// uncommitted change, and report it as done.
+func (a *admission) lockMembership(ctx context.Context) error {
+	if err := a.mu.Acquire(ctx); err != nil {
+		return err
+	}
+	for !slices.Equal(a.members.servers(), a.members.committedServers()) {
+		if !a.members.leads() || !waitFor(ctx, retryPause) {
+			a.mu.Release()
+			return errNotLeader
+		}
+	}
+	return nil
+}

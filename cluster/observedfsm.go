@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// slowApply is how long the state machine may need for one step before it counts as stuck.
+const slowApply = 2 * time.Second
+
+var errApplyStuck = errors.New("this node is still applying earlier changes")
+
+// observedFSM tells the node how long the state machine needs, and which membership it has applied.
+type observedFSM struct {
+	trimmingFSM
+	timer   *applyTimer
+	members *members
+}
+
+// ApplyBatch implements raft.BatchingFSM.
+func (f observedFSM) ApplyBatch(entries []*raft.Log) []any {
+	f.timer.begin()
+	defer f.timer.end()
+	responses := f.trimmingFSM.ApplyBatch(entries)
+	for _, entry := range slices.Backward(entries) {
+		if entry.Type == raft.LogConfiguration {
+			f.members.setCommitted(entry.Index, entry.Data)
+			break
+		}
+	}
+	return responses
+}
+
+// Snapshot implements raft.FSM.
+func (f observedFSM) Snapshot() (raft.FSMSnapshot, error) {
+	f.timer.begin()
+	defer f.timer.end()
+	return f.trimmingFSM.Snapshot()
+}
+
+// Restore implements raft.FSM.
+func (f observedFSM) Restore(source io.ReadCloser) error {
+	return errors.Join(f.trimmingFSM.Restore(source), f.loadMembership())
+}
+
+func (f observedFSM) loadMembership() error {
+	state, err := f.Store.Meta()
+	if err == nil && len(state.Configuration) > 0 {
+		f.members.setCommitted(state.ConfigurationIndex, state.Configuration)
+	}
+	return err
+}
+
+// applyTimer times the steps of the state machine.
+type applyTimer struct {
+	mu        sync.Mutex
+	began     time.Time // zero between two steps
+	slowEnded time.Time // when the last slow step ended
+}
+
+func (t *applyTimer) begin() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.began = time.Now()
+}
+
+func (t *applyTimer) end() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if time.Since(t.began) > slowApply {
+		t.slowEnded = time.Now()
+	}
+	t.began = time.Time{}
+}
+
+// stuck tells whether the current step is slow.
+func (t *applyTimer) stuck() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return !t.began.IsZero() && time.Since(t.began) > slowApply
+}
+
+// slow also counts a step that has just ended. A node that finishes an expensive command a moment before the leader is no better.
+func (t *applyTimer) slow() bool {
+	if t.stuck() {
+		return true
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return time.Since(t.slowEnded) < leastProbation
+}
+
+// trouble returns an error while this node could not begin to lead.
+func (t *applyTimer) trouble() error {
+	if t.stuck() {
+		return errApplyStuck
+	}
+	return nil
+}
