@@ -14,7 +14,7 @@ const (
 )
 
 // logBatch writes the log lines of a busy node with one system call for many. The first line after a quiet moment is written at once.
-// Each Write must be a whole line. A reader that is too slow holds up the writers, so no line is dropped.
+// Each Write must be a whole line.
 type logBatch struct {
 	to   io.Writer
 	wait time.Duration

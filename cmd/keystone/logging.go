@@ -17,7 +17,7 @@ import (
 
 // newLogger writes JSON for programs and coloured lines for people.
 func newLogger(w io.Writer, c config.Config) *slog.Logger {
-	terminal := cli.IsTerminal(w)
+	terminal := logsToTerminal(w)
 	if c.LogFormat == "text" || c.LogFormat != "json" && terminal {
 		return slog.New(&tidyHandler{to: tint.NewTextHandler(cli.Unfiltered(w), &tint.Options{Level: c.LogLevel, NoColor: !terminal, ReplaceAttr: showControls})})
 	}

@@ -33,6 +33,7 @@ func run() int {
 func execute(ctx context.Context, root *cobra.Command, stdout, stderr io.Writer) int {
 	root.SetOut(cli.Filter(stdout))
 	root.SetErr(cli.Filter(stderr))
+	defer drainStderr(root)
 	if cmd, err := root.ExecuteContextC(ctx); err != nil {
 		fmt.Fprintln(root.ErrOrStderr(), "keystone: "+cli.Scrub(config.Sentence(cli.NameBadValue(cmd, err))))
 		return 1

@@ -4,19 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"os/signal"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/run/logqueue"
 )
 
 func serveCommand() *cobra.Command {
@@ -51,15 +53,20 @@ To create the first administrator, run keystone admin create.`,
 			return err
 		}
 		c.Node.KitSettings = kitSettings(cmd.Flags(), c)
-		return serve(cmd.Context(), c, cmd.ErrOrStderr())
+		return serve(cmd.Context(), c, queueStderr(cmd))
 	}
 	return cmd
 }
 
 // serve runs a node until a signal comes. A second signal ends the process at once.
-func serve(ctx context.Context, c config.Config, logs io.Writer) error {
+func serve(ctx context.Context, c config.Config, queue *logqueue.Queue) error {
+	logs := cli.Filter(queue)
 	log := newLogger(logs, c).With("node", c.Node.Name)
 	defer flushLog(log)
+	queue.Resumed = func(dropped uint64) {
+		log.Warn("some log lines were dropped", "lines", dropped, "detail", "The program that reads this node's log was too slow, or was not running.")
+	}
+	c.Node.DroppedLogLines = queue.Dropped
 	for _, line := range append(config.Remarks(os.Environ()), config.EnvFileRemarks(".", c.File)...) {
 		log.Warn(line)
 	}
@@ -74,6 +81,7 @@ func serve(ctx context.Context, c config.Config, logs io.Writer) error {
 		dying.Lock() // for good: the first reason is the one that counts
 		flushLog(log)
 		fmt.Fprintln(logs, "keystone: "+cli.Scrub(config.Sentence(err))) // as every error that ends the program
+		queue.Drain(logDrainTimeout)
 		os.Exit(1)
 	}
 	signals := make(chan os.Signal, 2)
@@ -100,10 +108,12 @@ func serve(ctx context.Context, c config.Config, logs io.Writer) error {
 				hosts = machine.UsableHosts(c)
 				n, err = node.Start(ctx, hosts.Apply(c.Node))
 			}
+		case errors.Is(err, cluster.ErrStuck):
+			n, err = restartStuckNode(ctx, n, hosts.Apply(c.Node))
 		case node.IsDamage(err):
 			n, err = n.Heal(ctx)
 		default:
-			go exitOn(signals, log)
+			go exitOn(signals, log, queue)
 			err = errors.Join(err, closeNode(ctx, n, c.Node))
 			log.Info("stopped")
 			return err
@@ -121,6 +131,26 @@ func closeNode(ctx context.Context, n *node.Node, c node.Config) error {
 		return fmt.Errorf("the node did not stop cleanly: %w", err)
 	}
 	return nil
+}
+
+// stuckStopTimeout is how long a stuck node may take to stop.
+const stuckStopTimeout = 30 * time.Second
+
+// restartStuckNode restarts the node inside this process, so that it needs no service manager. If the stuck part keeps the node from
+// stopping, the process exits.
+func restartStuckNode(ctx context.Context, n *node.Node, c node.Config) (*node.Node, error) {
+	c.Logger.Error("this node is restarting", "error", cluster.ErrStuck)
+	giveUp := func() { c.Fatal(fmt.Errorf("%w, and it cannot restart by itself: start it again", cluster.ErrStuck)) }
+	deadline := time.AfterFunc(c.Drain+stuckStopTimeout, giveUp)
+	err := n.Cluster().Close(ctx) // first, so that nothing waits for Raft
+	if err == nil {
+		err = closeNode(ctx, n, c)
+	}
+	deadline.Stop()
+	if err != nil {
+		return nil, fmt.Errorf("%w, and %w", cluster.ErrStuck, err)
+	}
+	return node.Start(ctx, c)
 }
 
 // errMoved says that the node has to be restarted to listen on another address.
@@ -157,8 +187,9 @@ func superviseNode(ctx context.Context, n *node.Node, c config.Config, hosts mac
 	}
 }
 
-func exitOn(signals <-chan os.Signal, log *slog.Logger) {
+func exitOn(signals <-chan os.Signal, log *slog.Logger, queue *logqueue.Queue) {
 	<-signals
 	log.Warn("stopped at once by a second signal", "detail", "the node received another stop signal while it was shutting down, so it exits immediately")
+	queue.Drain(logDrainTimeout)
 	os.Exit(1)
 }

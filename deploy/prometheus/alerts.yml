@@ -42,6 +42,27 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} is too slow or does not respond.
           description: Check or replace the disk. The other nodes take over if they are healthy.
+      - alert: KeystoneLeaderStalled
+        expr: keystone_leader_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The leader {{ $labels.instance }} cannot save changes.
+          description: Check the load and the disks of all nodes.
+      - alert: KeystoneNodeCannotCatchUp
+        expr: keystone_raft_members_behind > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A node cannot catch up with the leader {{ $labels.instance }}.
+          description: Run keystone cluster status to find the node, then read its log.
+      - alert: KeystoneLogLinesDropped
+        expr: increase(keystone_log_lines_dropped_total[10m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The log of {{ $labels.instance }} is incomplete.
+          description: The program that reads the log is too slow or has ended.
       - alert: KeystoneClusterPortBlocked
         expr: keystone_cluster_port_blocked == 1
         for: 30s

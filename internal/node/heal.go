@@ -21,6 +21,10 @@ const healStopTimeout = 20 * time.Second
 
 // fatal is the Config.Fatal of the node's parts. Damage does not end the process, and neither does what follows from it.
 func (n *Node) fatal(err error) {
+	if errors.Is(err, cluster.ErrStuck) { // the owner of the node restarts it
+		n.failed <- err
+		return
+	}
 	if IsDamage(err) {
 		if found := n.store.Damage(); found != nil {
 			err = fmt.Errorf("the state file %w", found) // without the words of whoever met it

@@ -46,6 +46,7 @@ type figures struct {
 	scrubbed                   int64
 	damagedCopies              int
 	healing                    bool
+	droppedLogLines            uint64
 }
 
 var samples = []sample{
@@ -77,6 +78,13 @@ var samples = []sample{
 		}
 		return 0
 	}},
+	{"keystone_leader_stalled", "1 if this node cannot save changes as the leader.", func(f figures) float64 {
+		if f.cluster.Stalled {
+			return 1
+		}
+		return 0
+	}},
+	{"keystone_raft_members_behind", "On the leader: nodes that answer, but cannot catch up.", func(f figures) float64 { return float64(f.cluster.Laggards) }},
 	{"keystone_lease_held", "1 if this node has a lease, which is its permission to answer without asking the leader.", func(f figures) float64 {
 		if f.cluster.HasLease {
 			return 1
@@ -103,6 +111,7 @@ var samples = []sample{
 var counters = []sample{
 	{"keystone_lease_losses_total", "How often this node lost its lease (its permission to answer without asking the leader). Causes are network failures, pauses and elections.", func(f figures) float64 { return float64(f.cluster.LeasesLost) }},
 	{"keystone_clock_jumps_total", "Jumps of the system clock. Each jump ends the node's lease, which is its permission to answer without asking the leader.", func(f figures) float64 { return float64(f.cluster.ClockJumps) }},
+	{"keystone_log_lines_dropped_total", "Log lines that were lost because the reader of standard error was too slow or gone.", func(f figures) float64 { return float64(f.droppedLogLines) }},
 	{"keystone_reads_asked_total", "Requests that had to wait for the leader to confirm that this node's data was up to date. This happens when the caller demands the latest data, or when the node has no recent confirmation.", func(f figures) float64 { return float64(f.cluster.ReadsAsked) }},
 	{"keystone_reads_refused_total", "Requests that were refused because this node could not reach the leader.", func(f figures) float64 { return float64(f.cluster.ReadsRefused) }},
 	{"keystone_reads_stale_total", "Requests that were answered from possibly outdated data, because the caller or the settings allowed that.", func(f figures) float64 { return float64(f.cluster.ReadsStale) }},
@@ -155,6 +164,9 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 	f.backupMade, f.backupVerified = c.node.reportedKeeper().Last()
 	f.scrubbed, f.damagedCopies, f.healing = c.node.scrubbed.Load(), len(c.node.cluster.DamagedCopies()), c.node.cluster.Healing()
 	f.certificateExpires = c.node.certificateExpires()
+	if dropped := c.node.config.DroppedLogLines; dropped != nil {
+		f.droppedLogLines = dropped()
+	}
 	for _, s := range samples {
 		gauge(s.desc(), s.value(f))
 	}

@@ -140,6 +140,8 @@ type Config struct {
 
 	Version string
 	Logger  *slog.Logger
+	// DroppedLogLines returns how many lines Logger has lost. It may be nil.
+	DroppedLogLines func() uint64
 	// Fatal is told why the node cannot go on, and ends the process.
 	Fatal func(error)
 }
@@ -418,5 +420,5 @@ func (n *Node) Login() *login.Service { return n.login }
 // Store returns the node's state, to be looked at.
 func (n *Node) Store() *store.Store { return n.store }
 
-// Failed gives the error of a listener that broke, or one for which IsDamage is true.
+// Failed delivers the error of a broken listener, cluster.ErrStuck, or an error for which IsDamage is true.
 func (n *Node) Failed() <-chan error { return n.failed }
