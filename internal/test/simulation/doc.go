@@ -1,4 +1,5 @@
-// Package simulation runs whole nodes in virtual time, while their disks, network and clocks fail. It checks that:
+// Package simulation runs whole nodes in virtual time, while their disks, networks, clocks, logs and state machines fail, and
+// while an operator transfers the leadership, compacts the data and changes the members. It checks that:
 //
 //   - no confirmed change is lost,
 //   - no node accepts a revoked or expired token or LDAP password, and

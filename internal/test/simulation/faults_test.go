@@ -37,12 +37,13 @@ var (
 	sluggishDisk = fault{"a second for each write", broken(hardware{writeTime: time.Second}), true}
 	slowDisk     = fault{"slow disk", broken(hardware{writeTime: 6 * time.Second}), true}
 	hungDisk     = fault{"hung disk", broken(hardware{writeTime: day}), true}
+	frozenState  = fault{"frozen state machine", broken(hardware{applyTime: day}), true}
 	noInbound    = fault{"no inbound connections", blocking(func(p simnet.Path, host string) bool { return p.Dialer != "" && p.Dialer != host }), true}
 	noOutbound   = fault{"no outbound connections", blocking(func(p simnet.Path, host string) bool { return p.Dialer == host }), true}
 )
 
 var faults = []fault{
-	sluggishDisk, slowDisk, hungDisk, noInbound, noOutbound,
+	sluggishDisk, slowDisk, hungDisk, noInbound, noOutbound, frozenState,
 	{"full disk", broken(hardware{diskFull: true}), true},
 	{"isolated", blocking(func(simnet.Path, string) bool { return true }), true},
 	{"sends nothing", blocking(func(p simnet.Path, host string) bool { return p.From == host }), true},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -12,12 +13,15 @@ import (
 	"net/http"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing/synctest"
 	"time"
 
+	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/run/logqueue"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
@@ -35,6 +39,8 @@ type machine struct {
 	host             string
 	public, operator endpoint
 	dialLDAP         dialer
+	log              *logqueue.Queue
+	logBlocked       atomic.Pointer[chan struct{}] // closed by unblockLog
 
 	mu       sync.Mutex
 	hardware hardware
@@ -44,10 +50,12 @@ type machine struct {
 
 // hardware is what is wrong with a machine. The zero value is a healthy one.
 type hardware struct {
-	writeTime   time.Duration
-	diskFull    bool
-	clockOffset time.Duration
-	clockDrift  float64 // seconds gained each second
+	writeTime       time.Duration
+	diskFull        bool
+	applyTime       time.Duration // for each step of the state machine
+	leaderApplyTime time.Duration // the same, but only while the node leads
+	clockOffset     time.Duration
+	clockDrift      float64 // seconds gained each second
 }
 
 func (m *machine) set(h hardware) {
@@ -75,6 +83,43 @@ func (m *machine) diskFault() error {
 		return &fs.PathError{Op: "write", Path: m.Dir, Err: syscall.ENOSPC}
 	}
 	return nil
+}
+
+func (m *machine) delayApply() {
+	m.mu.Lock()
+	h, changed := m.hardware, m.changed
+	m.mu.Unlock()
+	if n := m.Running(); h.leaderApplyTime > 0 && n != nil && n.Cluster().Role() == "leader" {
+		h.applyTime = h.leaderApplyTime
+	}
+	select {
+	case <-time.After(h.applyTime):
+	case <-changed:
+	}
+}
+
+func (m *machine) blockLog() {
+	m.world.note("FAULT on %s: nobody reads the log", m.Name)
+	m.logBlocked.Store(new(make(chan struct{})))
+}
+
+func (m *machine) unblockLog() {
+	if blocked := m.logBlocked.Swap(nil); blocked != nil {
+		close(*blocked)
+	}
+}
+
+// asksForRestart tells whether the node has failed in a way after which keystone serve restarts it.
+func (m *machine) asksForRestart() bool {
+	select {
+	case err := <-m.Running().Failed():
+		if !errors.Is(err, cluster.ErrStuck) {
+			m.world.must(err)
+		}
+		return true
+	default:
+		return false
+	}
 }
 
 // cutPower stops the machines at one moment. Their files stay as they were then, and nobody hears what they send while they stop.

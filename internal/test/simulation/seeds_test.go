@@ -27,9 +27,10 @@ func TestSeeds(t *testing.T) {
 					time.Sleep(time.Duration(random.Int64N(int64(2 * time.Second))))
 					w.randomFault(random)
 					w.repair()
+					w.within(recovery, "all nodes vote", w.promoteAll)
 					w.within(failover, "all nodes serve", func() error { return w.serving(w.machines, 0) })
 				}
-			})
+			}, frequentSnapshots)
 		})
 	}
 }
@@ -41,10 +42,16 @@ func (w *world) randomFault(random *rand.Rand) {
 	if random.IntN(3) == 0 {
 		slices.Reverse(machines) // the leader is spared
 	}
+	for _, m := range machines {
+		if random.IntN(4) == 0 {
+			m.blockLog()
+		}
+	}
 	switch kind := random.IntN(10); {
 	case kind == 0:
 		w.switchOff(pick(random, []time.Duration{time.Second, 90 * day, 500 * day}))
 	case kind == 1 || len(machines) == 1: // no healthy majority is left, so the nodes only have to stay safe
+		defer w.startOperations(random, machines[0])()
 		for _, m := range machines[:len(machines)/2+1] {
 			w.inflict(pick(random, slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return !f.alone })), m)
 		}
@@ -58,8 +65,12 @@ func (w *world) randomFault(random *rand.Rand) {
 		w.expectService(machines, 1)
 	default:
 		sick := 1 + random.IntN(len(machines)/2)
+		if random.IntN(3) == 0 {
+			w.leaveBehind(machines[len(machines)-1])
+		}
+		defer w.startOperations(random, machines[0])()
 		for _, m := range machines[:sick] {
-			w.inflict(pick(random, faults), m)
+			w.inflict(pick(random, append([]fault{frozenState, frozenState, newDisk}, faults...)), m)
 		}
 		w.expectService(machines[sick:], 0)
 	}

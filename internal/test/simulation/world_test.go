@@ -14,6 +14,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/run/logqueue"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/simnet"
 	"github.com/keystone-auth/keystone/internal/test/testca"
@@ -34,6 +35,7 @@ type world struct {
 	cuts      []func(simnet.Path) bool
 	ledger    ledger
 	stopUsers func()
+	restarts  int // that nodes have asked for
 	// closedUntil is when the users return to a site that is switched off, in seconds since 1970.
 	closedUntil atomic.Int64
 
@@ -42,12 +44,17 @@ type world struct {
 }
 
 // simulate runs a scenario on a healthy cluster, with users at work on every node.
-func simulate(t *testing.T, size int, scenario func(*world)) {
+func simulate(t *testing.T, size int, scenario func(*world), changes ...func(*node.Config)) {
 	t.Helper()
 	need.FullRun(t, "starts a cluster")
 	simnet.Run(t, func(t *testing.T, network *simnet.Network) {
 		w := &world{t: t, network: network}
 		w.build(size)
+		for _, m := range w.machines {
+			for _, change := range changes {
+				m.Configure(change)
+			}
+		}
 		t.Cleanup(w.shutDown)
 		w.repair()
 		w.must(w.createUser(w.machines[0], username, nil))
@@ -78,6 +85,7 @@ func (w *world) build(size int) {
 	w.cluster = testcluster.Prepare(w.t, size, func(*node.Config) {})
 	for i, m := range w.machines {
 		m.Node = w.cluster.Nodes[i]
+		m.log = &logqueue.Queue{To: m}
 		m.Configure(func(c *node.Config) {
 			if size > 1 {
 				c.Bind, c.Initial = peers[i].Address, peers
@@ -87,8 +95,9 @@ func (w *world) build(size int) {
 			c.Protocols.LDAPS = m.host + ldapsPort
 			c.Listen, c.ListenPacket, c.Dial = w.network.Listen, w.network.ListenPacket, w.network.Dialer(m.host)
 			c.Clock, c.Now, c.DiskFault = simnet.Uptime, m.now, m.diskFault
+			c.Committed = m.delayApply
 			c.Settings.AccessSeconds = int64(tokenLife.Seconds())
-			c.Logger = slog.New(slog.NewTextHandler(m, &slog.HandlerOptions{Level: slog.LevelWarn}))
+			c.Logger = slog.New(slog.NewTextHandler(m.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		})
 		m.public, m.dialLDAP = newEndpoint(w.tlsDialer(ca), m.Config().HTTP), w.tlsDialer(ca)
 		m.operator = newEndpoint(w.network.Dialer(clientHost), node.Socket(m.Dir))
@@ -97,6 +106,9 @@ func (w *world) build(size int) {
 
 // Write adds a line of the node's log to the history.
 func (m *machine) Write(line []byte) (int, error) {
+	if blocked := m.logBlocked.Load(); blocked != nil {
+		<-*blocked
+	}
 	_, text, _ := strings.Cut(strings.TrimSpace(string(line)), "msg=")
 	m.world.note("  %s logs %s", m.Name, text)
 	return len(line), nil
@@ -123,6 +135,10 @@ func (w *world) must(err error) {
 }
 
 func (w *world) shutDown() {
+	for _, m := range w.machines {
+		m.unblockLog()
+		m.log.Drain(time.Minute)
+	}
 	if w.t.Failed() {
 		w.mu.Lock()
 		w.t.Log("history:\n" + w.history.String())
@@ -175,12 +191,19 @@ func (w *world) repair() {
 	w.cuts = nil
 	w.network.Block(nil)
 	for _, m := range w.machines {
+		m.unblockLog()
 		if m.set(hardware{}); m.Running() == nil {
 			m.Start()
 		}
 	}
 	w.within(recovery, "all nodes are healthy", func() error {
 		for _, m := range w.machines {
+			if m.asksForRestart() {
+				w.note("RESTART of %s", m.Name)
+				w.restarts++
+				m.Stop()
+				m.Start()
+			}
 			if err := cmp.Or(m.Running().Cluster().Impairment(), m.ready()); err != nil {
 				return fmt.Errorf("%s: %w", m.Name, err)
 			}
