@@ -322,6 +322,11 @@ func (c *EndSessions) means(s iam.Session) bool {
 // sessions. It also invalidates the user's known devices, API keys, and mailed links and codes.
 func endSessionsOf(tx *store.Tx, m Meta, user iam.ID) int {
 	endCredentials(tx, m, user, access.SignedOut)
+	return endLoginsOf(tx, m, user)
+}
+
+// endLoginsOf is the part of endSessionsOf that the user can undo by signing in again.
+func endLoginsOf(tx *store.Tx, m Meta, user iam.ID) int {
 	forgetDevices(tx, user)
 	voidMailed(tx, m, user)
 	if m.later {

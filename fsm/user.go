@@ -67,6 +67,7 @@ func settleUser(tx *store.Tx, m Meta, old iam.User, u *iam.User) {
 	u.EnabledAt, u.SignedOutAtEnd, u.Blocked, u.SitePassword = old.EnabledAt, old.SignedOutAtEnd, old.Blocked, old.SitePassword
 	if !old.ID.IsZero() {
 		u.LeftDirectory, u.AwaitsFactor = old.LeftDirectory, old.AwaitsFactor
+		u.Suspension = old.Suspension
 		u.LoadTest = old.LoadTest && u.Username == old.Username
 	}
 	if old.ID.IsZero() && tx.IsSite() { // a block outlasts its account
@@ -268,7 +269,8 @@ func crossesExpiry(m Meta, old, u iam.User) bool { return old.ExpiredAt(m.At) !=
 func holdsLess(old, u iam.User) bool {
 	lost := slices.ContainsFunc(old.Roles, func(role iam.ID) bool { return !u.Has(role) })
 	endsSooner := u.ExpiresAt != 0 && (old.ExpiresAt == 0 || u.ExpiresAt < old.ExpiresAt)
-	return lost || lacks(u.Groups, old.Groups) || endsSooner || membershipEndsSooner(old, u) || old.Active && !u.Active || old.Superuser && !u.Superuser
+	suspended := u.Suspended() && !old.Suspended()
+	return lost || suspended || lacks(u.Groups, old.Groups) || endsSooner || membershipEndsSooner(old, u) || old.Active && !u.Active || old.Superuser && !u.Superuser
 }
 
 // keepAnAdmin refuses a change that leaves nobody who could undo it.
@@ -283,7 +285,7 @@ func keepAnAdmin(tx *store.Tx, old, u iam.User) error {
 // administers tells whether the user can undo what others did: as a superuser, or by the role.
 func administers(tx *store.Tx, u iam.User) bool {
 	admin, ok := tx.RoleByName(iam.RoleAdmin)
-	return u.Active && !u.Blocked && !u.LeftDirectory && u.LockedUntil != iam.LockedByAdministrator && (u.Superuser || ok && slices.Contains(access.RoleIDs(&tx.Reader, u), admin.ID))
+	return u.Active && !u.Blocked && !u.LeftDirectory && !u.Suspended() && u.LockedUntil != iam.LockedByAdministrator && (u.Superuser || ok && slices.Contains(access.RoleIDs(&tx.Reader, u), admin.ID))
 }
 
 // administersForGood is administers without what can end: memberships with an end time, and at a site whatever the center gives.

@@ -34,6 +34,9 @@ const (
 	ruleCommandLineBanInFeed versionRule = 7                   // a site follows its center's KEYSTONE_COMMAND_LINE_LOGIN
 )
 
+// ruleDoubtSuspends: a person whose entry in another system is missing or unreadable is suspended, and keeps their lasting credentials.
+const ruleDoubtSuspends versionRule = 7
+
 // ruleFormerMembersStayProtected: a person whom a service removes from a protected role or group stays protected for a while.
 const ruleFormerMembersStayProtected versionRule = 6
 

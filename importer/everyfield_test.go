@@ -46,6 +46,7 @@ var notCarried = map[string]string{
 	"Link.Provider":            "providers are matched by name",
 	"Link.LinkedAt":            "the import connects the account anew",
 	"User.LoadTest":            "a load test belongs to one cluster",
+	"User.Suspension":          "each cluster dates its own; see TestExportFollowsTheStanding",
 	"User.LeftDirectory":       "the other cluster asks the directory itself",
 	"Link.Stamp":               "likewise",
 	"Link.Checksum":            "likewise",

@@ -24,6 +24,7 @@ var timeFields = map[string]timeKind{
 	"User.LockedUntil": perRow, "User.SignedOutAtEnd": perRow,
 	"User.CreatedAt": byClock, "User.UpdatedAt": byClock, "User.LastLogin": byClock, "User.PasswordChangedAt": byClock,
 	"User.Seen": byClock, "User.ConfirmedApart": byClock, "User.EnabledAt": byClock,
+	"Suspension.Since": byClock,
 
 	"Invitation.Until": chosen, "Invitation.CreatedAt": byClock, "Invitation.ExpiresAt": byClock,
 	"AccessRequest.CreatedAt": byClock, "AccessRequest.ExpiresAt": byClock,

@@ -123,6 +123,7 @@ const (
 
 	SessionTimedOut = Decision(iam.CauseSessionTimedOut)
 	UserBlocked     = Decision(iam.CauseUserBlocked)
+	UserSuspended   = Decision(iam.CauseUserSuspended)
 	FeedExpired     = Decision(iam.CauseFeedExpired)
 	ClockBehindFeed = Decision(iam.CauseClockBehindFeed)
 )
@@ -145,6 +146,8 @@ func Admit(m Moment, e Entry) Decision {
 		return OwnerWithdrawn
 	case u.LeftDirectory:
 		return LeftDirectory
+	case u.Suspended():
+		return UserSuspended
 	case m.applies(rules.lockout) && u.LockedAt(m.Now):
 		return UserLocked
 	case m.applies(rules.confirmation) && awaitsConfirmation(m, u):

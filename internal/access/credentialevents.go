@@ -37,6 +37,12 @@ type Fates struct{ Ends, Stays CredentialEvent }
 // EndsAt tells whether the event ends the credentials of this kind.
 func (k CredentialKind) EndsAt(event CredentialEvent) bool { return k.Fates.Ends&event != 0 }
 
+// OutlastsSuspension tells whether credentials of this kind work again when their owner's iam.Suspension ends in time. A restore is a
+// doubt too, so these are the kinds that it does not end.
+func (k CredentialKind) OutlastsSuspension() bool {
+	return k.Restore != RestoreEnds || !k.EndsAt(SignedOut)
+}
+
 var (
 	passwordFates = Fates{
 		Ends:  Recovered | OwnerChanged | FirstFactorsClaimed | AccountClaimed | Offboarded | UserDeleted,

@@ -19,6 +19,8 @@ func (d Decision) Refusal(u iam.User) error {
 		return iam.Errorf(iam.AccountDisabled, "The account is disabled.")
 	case LeftDirectory:
 		return iam.Errorf(iam.AccountDisabled, "The account is disabled.").Because(iam.CauseLeftDirectory)
+	case UserSuspended:
+		return iam.Errorf(iam.AccountDisabled, "The account is suspended: ask an administrator.").Because(iam.CauseUserSuspended)
 	case UserExpired:
 		return expiredRefusal()
 	case UserBlocked, FeedExpired, ClockBehindFeed:
@@ -64,6 +66,8 @@ func (d Decision) Reason(client *iam.Client) string {
 		return "Nobody can open this website, because its application is third-party. Forward authentication works only for first-party applications."
 	case LeftDirectory:
 		return "The person was deleted or disabled in their LDAP directory, or no longer matches its user filter."
+	case UserSuspended:
+		return "The account is suspended, because its entry in the system that it comes from is missing or unreadable."
 	case UserBlocked:
 		return "The person is blocked at this site."
 	case FeedExpired:

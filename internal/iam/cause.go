@@ -25,6 +25,7 @@ const (
 	CauseDirectoryRefused       Cause = "directory_refused"
 	CauseDirectoryAmbiguous     Cause = "directory_ambiguous"
 	CauseLeftDirectory          Cause = "left_directory"
+	CauseUserSuspended          Cause = "user_suspended"
 	CauseNoAccount              Cause = "no_account"
 	CauseProviderFailed         Cause = "provider_failed"
 	CauseProviderOutsider       Cause = "provider_outsider"

@@ -1,0 +1,61 @@
+package iam
+
+import (
+	"time"
+)
+
+// SuspensionsSince is the command version from which Keystone suspends people whose departure it only infers.
+const SuspensionsSince = 7
+
+// SuspensionTime is how long a suspended person keeps their API keys and device passwords.
+const SuspensionTime = 30 * 24 * time.Hour
+
+// Suspension keeps a person out because their entry in another system is missing or unreadable. That may be a mistake, so their lasting
+// credentials and their memberships stay stored. The zero Suspension is none.
+type Suspension struct {
+	By    Doubt `cbor:"1,keyasint"`
+	Since Time  `cbor:"2,keyasint"`
+}
+
+// Doubt is a set of the sources that have suspended a person. Each source lifts only its own doubt.
+type Doubt uint8
+
+// The sources.
+const (
+	DoubtOfDirectory Doubt = 1 << iota // the LDAP directory that owns the account
+	DoubtOfImport                      // an import or a sync
+	DoubtOfCenter                      // the feed of this site
+)
+
+// Sources names the sources as the API and the audit log do.
+func (d Doubt) Sources() (names []string) {
+	for bit, name := range []string{"directory", "import", "center"} {
+		if d&(1<<bit) != 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Suspended tells whether any source has suspended the user.
+func (u User) Suspended() bool { return u.Suspension.By != 0 }
+
+// SuspendedBy tells whether this source has suspended the user.
+func (u User) SuspendedBy(source Doubt) bool { return u.Suspension.By&source != 0 }
+
+// OverdueAt tells whether the suspension has lasted so long that the person's lasting credentials don't return.
+func (s Suspension) OverdueAt(now Time) bool { return s.By != 0 && now.Sub(s.Since) > SuspensionTime }
+
+// LeaverBrake says that too many people have vanished from a directory at once. Keystone suspends none of them until an administrator
+// confirms that they have left. The zero LeaverBrake is none.
+type LeaverBrake struct {
+	Missing   int  `cbor:"1,keyasint"`
+	People    int  `cbor:"2,keyasint"` // whom Keystone looked for
+	Confirmed bool `cbor:"3,keyasint,omitempty"`
+}
+
+// AwaitsDecision tells whether the brake is on, and no administrator has confirmed the departures.
+func (b LeaverBrake) AwaitsDecision() bool { return b.Missing > 0 && !b.Confirmed }
+
+// MostVanished is how many of a source's entries may vanish at once before Keystone suspects a mistake.
+func MostVanished(entries int) int { return max(3, min(entries/10, 100), entries/20) }
