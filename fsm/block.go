@@ -8,8 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// StillShutOut appears in an audit entry's reason when a user is enabled but still blocked, or unblocked but still disabled.
-const StillShutOut = "still_shut_out"
+// StillShutOut appears in an audit entry's reason when a user is enabled or unblocked, but still has no access.
+const StillShutOut = iam.StillShutOut
 
 // BlockUser keeps somebody out of a site, or lets them in again. Invariant: whoever is blocked has no session, token or link; one
 // administrator remains. It is idempotent. Its value is the number of sessions that ended.

@@ -228,6 +228,7 @@ func removeClient(tx *store.Tx, m Meta, old iam.Client) {
 	revokeForGood(tx, m, iam.RevokedClient, old.ClientID)
 	endSessionsOfClient(tx, m, old.ClientID)
 	endCredentials(tx, m, old.ID, access.ClientDeleted)
+	keepLogoutRecipient(tx, m, old)
 	tx.DeleteClient(old.ID)
 	if s, has := StreamOf(&tx.Reader, old.ClientID); has {
 		tx.DeleteStream(s.ID)
@@ -239,8 +240,8 @@ func removeClient(tx *store.Tx, m Meta, old iam.Client) {
 const maxEnded = 1000
 
 // endSessionsOfClient removes a client's sessions. The caller must have invalidated them in the client's row, or be about to delete the
-// client; see RotateSession. A client may have a million sessions, so those beyond maxEnded are removed later. It returns the number removed
-// now.
+// client; see RotateSession. A client may have a million sessions, so most of them are removed later. It returns their number, up to
+// maxEnded.
 func endSessionsOfClient(tx *store.Tx, m Meta, clientID string) int {
 	most := maxEnded
 	if m.later {
@@ -253,7 +254,11 @@ func endSessionsOfClient(tx *store.Tx, m Meta, clientID string) int {
 			tx.BeginSweep(0)
 		}
 	}
-	for _, s := range open {
+	for i, s := range open {
+		if i == maxAnnounced && m.Has(ruleLossesAreAnnounced) {
+			tx.BeginSweep(0)
+			break
+		}
 		endSession(tx, m, s)
 	}
 	return len(open)

@@ -176,6 +176,9 @@ func (c *Expire) apply(tx *store.Tx, m Meta) (any, error) {
 	if m.Version >= 2 {
 		// A revocation must not expire before the sessions that it ends have been swept.
 		most := min(c.Most, maxExpired)
+		if _, sweeping := tx.Sweep(); sweeping && m.Has(ruleLossesAreAnnounced) {
+			most = min(most, maxAnnounced)
+		}
 		if n, ended, sweeping := tx.SweepOn(most); sweeping {
 			for _, b := range ended {
 				notifyAll(tx, m, b)

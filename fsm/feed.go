@@ -110,6 +110,9 @@ func (c *StageFeed) needsVersion() uint64 {
 		if change.Client != nil {
 			needed = max(needed, clientNeeds(change.Client.Client))
 		}
+		if change.User != nil && change.User.Suspended {
+			needed = max(needed, iam.SuspensionsSince)
+		}
 	}
 	return needed
 }

@@ -46,6 +46,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	} else {
 		f.welcomeBack(&u, *memo)
 	}
+	f.followSuspension(&u, row)
 	tx.PutUser(u)
 	f.putPosix(u.ID, false, row.Posix)
 	f.putPasskeys(u.ID, row.Passkeys, was.Passkeys)
@@ -70,13 +71,13 @@ func (f feeding) lacksFactorForSite(u iam.User) bool {
 	}
 	const most = 1000 // bounds the command. One of the clients that are not read may require a factor
 	clients := r.Clients(iam.ID{}, most+1)
-	return NeedsSecondFactor(r, u) || len(clients) > most || access.ClientsNeedSecondFactor(r, u, clients)
+	return len(clients) > most || access.StandingOf(momentOf(f.tx, f.m), u).NeedsSecondFactor(clients)
 }
 
 // userOf returns the account that a row describes. A site password stays until the password changes at the center.
 func (f feeding) userOf(id iam.ID, row iam.FedUser, old iam.User, newPassword bool) iam.User {
 	u := iam.User{
-		ID: id, Username: row.Username, Email: row.Email, Profile: row.Profile, Active: row.Active, Verified: row.Verified,
+		ID: id, Username: row.Username, Email: row.Email, Profile: row.Profile, Active: row.Active || row.Suspended, Verified: row.Verified,
 		Roles: f.fedRoles(row.Roles), Groups: f.fedGroups(row.Groups), ExpiresAt: row.ExpiresAt, CreatedAt: row.CreatedAt,
 		Holder: iam.HolderVouched, Fed: true, FedFactor: row.NeedsFactor,
 	}.WithLocalPart(old)

@@ -16,7 +16,11 @@ type FollowDirectory struct {
 	Left       bool                 `cbor:"3,keyasint,omitempty"` // it does not admit the person
 	Stamp      iam.PasswordStamp    `cbor:"4,keyasint,omitzero"`
 	Checksum   iam.PasswordChecksum `cbor:"5,keyasint,omitzero"` // only beside a Stamp that is not exact
+	// Missing says that Left is only inferred, because the entry can't be found or read. The person is then suspended.
+	Missing bool `cbor:"1180,keyasint,omitempty"`
 }
+
+func (c *FollowDirectory) needsVersion() uint64 { return withField(c.Missing, iam.SuspensionsSince) }
 
 // Kind implements Command.
 func (*FollowDirectory) Kind() Kind { return kindFollowDirectory }
@@ -29,6 +33,9 @@ func (*FollowDirectory) event() Event { return Event{} }
 
 // Validate implements Command.
 func (c *FollowDirectory) Validate() error {
+	if c.Missing && !c.Left {
+		return iam.Errorf(iam.InternalError, "A directory can't admit a person whose entry is missing.")
+	}
 	return (&NoteDirectoryAnswer{Link: c.Link, Stamp: c.Stamp}).Validate()
 }
 
@@ -41,7 +48,13 @@ func (c *FollowDirectory) Effects(r *store.Reader) (changes, newPassword bool) {
 		return false, false
 	}
 	news, newPassword := c.comparePassword(link)
-	return news || c.Left != u.LeftDirectory, newPassword
+	return news || c.Left != u.LeftDirectory || c.suspends(u, r.Now()) != u.SuspendedBy(iam.DoubtOfDirectory), newPassword
+}
+
+// suspends tells whether the person is suspended after this answer. Doubt never replaces a certain departure, and becomes one in time.
+func (c *FollowDirectory) suspends(u iam.User, now iam.Time) bool {
+	inDoubt := u.SuspendedBy(iam.DoubtOfDirectory) && !u.Suspension.OverdueAt(now)
+	return c.Missing && (inDoubt || !u.LeftDirectory)
 }
 
 // comparePassword tells whether the stamp and the checksum replace those of the link, and whether they show a new password. A stamp that
@@ -84,20 +97,28 @@ func (c *FollowDirectory) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	owner.Link.Answered = m.Index
 	tx.PutLink(owner.Link)
-	if c.Left != u.LeftDirectory {
+	if c.Left {
+		m = m.because(iam.CauseLeftDirectory)
+	}
+	suspends := c.suspends(u, tx.TrustedTime())
+	if c.Left != u.LeftDirectory || suspends != u.SuspendedBy(iam.DoubtOfDirectory) {
+		if suspends {
+			suspend(tx, m, &u, iam.DoubtOfDirectory)
+		} else {
+			liftSuspension(tx, m, &u, iam.DoubtOfDirectory)
+		}
+		if !c.Left {
+			granted(tx, m, "user.returned_to_directory", u.ID.String(), []string{owner.Directory})
+		} else if !u.LeftDirectory {
+			granted(tx, m, "user.left_directory", u.ID.String(), []string{owner.Directory})
+		}
 		u.LeftDirectory, u.OwningDirectory, u.UpdatedAt, u.Version = c.Left, owner.Directory, m.At, m.Index
 		tx.PutUser(u)
-		if c.Left {
-			m = m.because(iam.CauseLeftDirectory)
-			granted(tx, m, "user.left_directory", u.ID.String(), []string{owner.Directory})
-		} else {
-			granted(tx, m, "user.returned_to_directory", u.ID.String(), []string{owner.Directory})
-		}
 	}
 	if newPassword {
 		granted(tx, m, "password.changed_in_directory", u.ID.String(), []string{owner.Directory})
 	}
-	if c.Left || newPassword {
+	if (c.Left && !suspends) || newPassword {
 		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
 		endSessionsOf(tx, m, u.ID)
 	}

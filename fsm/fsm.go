@@ -192,6 +192,7 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 	}
 	event := subjectOf(tx, m, cmd)
 	changedFields := watchFields(tx, m, event.Event)
+	begun := tx.Changed()
 	value, err := applyWithSites(tx, m, cmd)
 	var refusal *iam.Error
 	if err != nil && !errors.As(err, &refusal) {
@@ -226,6 +227,7 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 		event.change = changedFields()
 	}
 	event.notes = notesOf(tx, m, cmd, value, refusal)
+	announceLostSessions(tx, m, auditEntryOf(m, event, refusal), tx.ChangesSince(begun))
 	record(tx, m, event, refusal)
 	return response, nil
 }
@@ -272,9 +274,12 @@ func denied(cmd Command, past store.Outcome) bool {
 
 // record writes the audit entry of a command.
 func record(tx *store.Tx, m Meta, e subject, refusal *iam.Error) {
-	if e.Type == "" {
-		return
+	if e.Type != "" {
+		tx.AppendAudit(auditEntryOf(m, e, refusal))
 	}
+}
+
+func auditEntryOf(m Meta, e subject, refusal *iam.Error) iam.AuditEntry {
 	entry := iam.AuditEntry{
 		At: m.At, Type: e.Type, Target: e.Target, Result: iam.AuditSuccess,
 		Actor: m.Actor, IP: m.IP, UserAgent: m.UserAgent, RequestID: m.Trace, Session: e.session, Reason: e.change, Notes: e.notes,
@@ -282,7 +287,7 @@ func record(tx *store.Tx, m Meta, e subject, refusal *iam.Error) {
 	if refusal != nil {
 		entry.Result, entry.Reason = iam.AuditRefused, string(refusal.Code)
 	}
-	tx.AppendAudit(entry)
+	return entry
 }
 
 // die ends this node's part in the cluster: after an error of the disk, or a command that it does

@@ -14,7 +14,7 @@ import (
 // sitePeopleKinds need a directory, a restore or a site's client to do anything. TestSitesHold draws them between the others, and
 // internal/test/sites has them succeed.
 var sitePeopleKinds = []Kind{
-	kindFollowDirectory, kindNoteDirectoryAnswer, kindChoosePasswordForSites, kindEndSiteCredentials, kindRestoreBlocks, kindEndSiteReview, kindNoteSentKeys, kindTakeClientFromSite,
+	kindSetLeaverBrake, kindFollowDirectory, kindNoteDirectoryAnswer, kindChoosePasswordForSites, kindEndSiteCredentials, kindRestoreBlocks, kindEndSiteReview, kindNoteSentKeys, kindTakeClientFromSite,
 }
 
 const keptHash = "$argon2id$v=19$m=64,t=1,p=1$c2FsdA$aGFzaA"
@@ -26,7 +26,13 @@ func genNoteDirectoryAnswer(t *rapid.T, _ *hints) Command {
 
 func genFollowDirectory(t *rapid.T, _ *hints) Command {
 	link := iam.Link{User: genID(t, 'u', 4), Provider: genID(t, 'p', 2), Subject: "s"}
-	return &FollowDirectory{Link: link, AskedAfter: 1 << 40, Left: rapid.Bool().Draw(t, "left")}
+	left := rapid.Bool().Draw(t, "left")
+	return &FollowDirectory{Link: link, AskedAfter: 1 << 40, Left: left, Missing: left && rapid.Bool().Draw(t, "missing")}
+}
+
+func genSetLeaverBrake(t *rapid.T, _ *hints) Command {
+	brake := iam.LeaverBrake{Missing: rapid.IntRange(0, 2).Draw(t, "missing"), People: 2, Confirmed: rapid.Bool().Draw(t, "confirmed")}
+	return &SetLeaverBrake{Provider: genID(t, 'p', 2), Brake: brake}
 }
 
 func genChoosePasswordForSites(t *rapid.T, _ *hints) Command {
@@ -71,6 +77,7 @@ func withSitePeople(commands map[Kind]Command) map[Kind]Command {
 	}
 	maps.Copy(commands, map[Kind]Command{
 		kindFollowDirectory:        &FollowDirectory{Link: outsider, Left: true},
+		kindSetLeaverBrake:         &SetLeaverBrake{Provider: outsider.Provider, Brake: iam.LeaverBrake{Missing: 4, People: 4}},
 		kindNoteDirectoryAnswer:    &NoteDirectoryAnswer{Link: outsider, Left: true},
 		kindChoosePasswordForSites: &ChoosePasswordForSites{User: outsider.User, Hash: keptHash},
 		kindEndSiteCredentials:     &EndSiteCredentials{User: ann, WithFactors: true},

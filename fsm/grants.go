@@ -77,7 +77,7 @@ func grantedToUser(tx *store.Tx, m Meta, was, is iam.User) {
 			kind = map[bool]string{true: "user.enabled", false: "user.disabled"}[is.Active]
 		}
 		activity := marked("active", was.Active, is.Active)
-		if is.Blocked && is.Active && !was.Active {
+		if is.Active && !was.Active && (is.Blocked || staysShutOut(tx, m, is)) {
 			activity = append(activity, StillShutOut)
 		}
 		granted(tx, m, kind, id, activity)

@@ -81,10 +81,14 @@ func notifyIfKept(tx *store.Tx, m Meta, s iam.Session) {
 	}
 }
 
-// notifyOfRemovedSessions calls notifyIfKept for the sessions that the store has expired or swept since a count of Tx.Changed.
+// notifyOfRemovedSessions announces the sessions that the store has swept, and the kept ones that it has expired, since a count of Tx.Changed.
 func notifyOfRemovedSessions(tx *store.Tx, m Meta, since int) {
 	for _, c := range tx.ChangesSince(since) {
-		if s, isSession := c.Row.(iam.Session); isSession && c.Deleted {
+		switch s, isSession := c.Row.(iam.Session); {
+		case !isSession || !c.Deleted:
+		case s.ExpiresAt > m.At && m.Has(ruleLossesAreAnnounced):
+			notify(tx, m, s)
+		default:
 			notifyIfKept(tx, m, s)
 		}
 	}

@@ -153,6 +153,7 @@ const (
 	kindDeleteSiteProfile Kind = 441
 
 	kindFollowDirectory        Kind = 740
+	kindSetLeaverBrake         Kind = 1180
 	kindNoteDirectoryAnswer    Kind = 430
 	kindChoosePasswordForSites Kind = 431
 	kindEndSiteCredentials     Kind = 432

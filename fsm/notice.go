@@ -25,7 +25,7 @@ func notify(tx *store.Tx, m Meta, s iam.Session) {
 	if s.Browser.IsZero() {
 		return
 	}
-	if client, ok := tx.ClientByClientID(s.ClientID); ok {
+	if client, ok := tx.LogoutRecipientOf(s); ok {
 		notifyClient(tx, m, s, client)
 	}
 }
@@ -33,7 +33,7 @@ func notify(tx *store.Tx, m Meta, s iam.Session) {
 // notifyAll does the same for every application that the person has signed in to from a browser.
 func notifyAll(tx *store.Tx, m Meta, b iam.Browser) {
 	for _, id := range b.Clients {
-		if client, ok := tx.Client(id); ok {
+		if client, ok := tx.LogoutRecipient(id); ok {
 			notifyClient(tx, m, iam.Session{UserID: b.UserID, ClientID: client.ClientID, Browser: b.ID}, client)
 		}
 	}

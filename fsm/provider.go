@@ -25,6 +25,7 @@ func (c *PutProvider) needsVersion() uint64 {
 	d, s := c.Provider.Directory, c.Provider.SAML
 	return max(
 		withField(c.Provider.CachePasswords, iam.SiteCredentialsSince),
+		withField(c.Provider.Brake != iam.LeaverBrake{}, iam.SuspensionsSince),
 		withField(c.Provider.SyncGroups || c.Provider.GroupsClaim != "", 4),
 		withField(d != nil && (len(d.Fallbacks) > 0 || d.GroupBase != ""), 4),
 		withField(s != nil && (s.SignOnByForm || s.OwnNameID || s.LogoutResponse != ""), 4),
@@ -58,6 +59,8 @@ func (c *PutProvider) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	p.CreatedAt, p.Version, p.SignOut = m.At, m.Index, nil
+	p.Brake = old.Brake
+	p.Brake.Confirmed = false // other people may be missing with the new settings
 	if exists {
 		p.CreatedAt, p.SignOut = old.CreatedAt, beginSignOut(tx, m, old, p)
 	}

@@ -161,6 +161,7 @@ var registry = map[Kind]registration{
 	kindDeleteSiteProfile: since[DeleteSiteProfile](5),
 
 	kindFollowDirectory:        since[FollowDirectory](6),
+	kindSetLeaverBrake:         since[SetLeaverBrake](7),
 	kindNoteDirectoryAnswer:    since[NoteDirectoryAnswer](5),
 	kindChoosePasswordForSites: since[ChoosePasswordForSites](5),
 	kindEndSiteCredentials:     since[EndSiteCredentials](5),

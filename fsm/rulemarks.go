@@ -33,6 +33,7 @@ func applyAndFollow(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 		endRenamedCertificates(tx, changes)
 		dropSettledRequests(tx, users)
 		followPosix(tx, changes)
+		announceStandings(tx, m, cmd, before, changes)
 		return nil
 	})
 	if refusal != nil {
@@ -245,7 +246,7 @@ func (k *marking) markUser(id iam.ID) {
 		k.edit(id, func(marks *iam.RuleMarks) { marks.PasswordRemovedAt = k.m.At })
 	}
 	mayDiffer := holdsLess(old, u) || crossesExpiry(k.m, old, u) || old.Active != u.Active || old.Blocked != u.Blocked ||
-		old.LockedUntil != u.LockedUntil || old.LeftDirectory != u.LeftDirectory
+		old.LockedUntil != u.LockedUntil || old.LeftDirectory != u.LeftDirectory || old.Suspension != u.Suspension
 	if mayDiffer && k.managesUsers(k.before, old) != k.managesUsers(&k.tx.Reader, u) {
 		k.edit(id, func(marks *iam.RuleMarks) { marks.SetupLinks = k.m.Index })
 	}
@@ -253,7 +254,7 @@ func (k *marking) markUser(id iam.ID) {
 
 // managesUsers tells whether somebody can create setup links for anybody at all.
 func (k *marking) managesUsers(r *store.Reader, u iam.User) bool {
-	if !u.Active || u.Blocked || u.LeftDirectory || u.ExpiredAt(k.m.At) || u.LockedUntil == iam.LockedByAdministrator {
+	if access.StatusOfAccount(u, k.m.At) != access.Admitted {
 		return false
 	}
 	subject := access.Resolve(r, u)

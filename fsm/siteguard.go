@@ -113,7 +113,7 @@ func withdrawalLifetime(m Meta) time.Duration {
 // noteWithdrawal writes an iam.Withdrawal if a change takes anything that sites may have.
 func noteWithdrawal(tx *store.Tx, m Meta, before *store.Reader, c store.Change) {
 	if r, ok := c.Row.(iam.Revocation); ok && r.Kind == iam.RevokedUser && !c.Deleted {
-		if user, err := iam.ParseID(r.Subject); err == nil {
+		if user, err := iam.ParseID(r.Subject); err == nil && !wasJustSuspended(tx, m, before, user) {
 			noteSignOut(tx, m, user)
 		}
 		return

@@ -85,7 +85,9 @@ func (c *NoteDirectoryAnswer) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	switch is := tx.SitePerson(u.ID); {
 	case c.Left && !old.LeftDirectory:
-		noteSignOut(tx, m, u.ID)
+		if !m.Has(ruleDoubtSuspends) { // FollowDirectory knows whether the departure is certain
+			noteSignOut(tx, m, u.ID)
+		}
 		audit("user.left_directory")
 	case !c.Left && old.LeftDirectory:
 		audit("user.returned_to_directory")

@@ -125,6 +125,7 @@ func TestEntriesNameTheUser(t *testing.T) {
 		{Type: "session.ended", Target: bob.String(), Session: id('s', 1)},
 		{Type: "session.ended", Target: ann.String()},
 		{Type: "user.disabled", Target: bob.String()},
+		{Type: "session.revoked", Target: bob.String()},
 		{Type: "user.updated", Target: bob.String()},
 		{Type: "user.enabled", Target: bob.String()},
 		{Type: "user.updated", Target: bob.String()},

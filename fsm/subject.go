@@ -55,7 +55,9 @@ func subjectOf(tx *store.Tx, m Meta, cmd Command) subject {
 			s.change = "-" + factorNames[f.Kind]
 		}
 	case *BlockUser:
-		if u, _ := tx.User(c.User); c.Lift && !u.Active {
+		u, _ := tx.User(c.User)
+		u.Blocked = false
+		if c.Lift && (!u.Active || staysShutOut(tx, m, u)) {
 			s.change = StillShutOut
 		}
 	case *RevokeToken:

@@ -43,3 +43,20 @@ func liftSuspension(tx *store.Tx, m Meta, u *iam.User, source iam.Doubt) {
 	}
 	granted(tx, m, "user.suspension_ended", u.ID.String(), source.Sources())
 }
+
+// wasJustSuspended tells whether a command has suspended a user, and has taken their access in no other way. Sites then suspend the
+// person too, and must not be told to sign them out, which would end the device passwords there.
+func wasJustSuspended(tx *store.Tx, m Meta, before *store.Reader, user iam.ID) bool {
+	old, _ := before.User(user)
+	u, _ := tx.User(user)
+	return !old.Suspended() && access.StatusOfAccount(u, m.At) == access.UserSuspended
+}
+
+// followSuspension suspends a fed user, or lifts that, as the center has. The caller writes u.
+func (f feeding) followSuspension(u *iam.User, row iam.FedUser) {
+	if row.Suspended {
+		suspend(f.tx, f.sparing(), u, iam.DoubtOfCenter)
+	} else {
+		liftSuspension(f.tx, f.sparing(), u, iam.DoubtOfCenter)
+	}
+}

@@ -50,6 +50,9 @@ func provisioned(u iam.User) uint64 {
 
 // accountFields returns the command version required by, for example, a missing email, a temporary password, an expiry or a load test.
 func accountFields(u iam.User) uint64 {
+	if u.Suspension != (iam.Suspension{}) {
+		return iam.SuspensionsSince
+	}
 	if u.LoadTest {
 		return 6
 	}
@@ -171,6 +174,8 @@ type UpdateUser struct {
 	IfVersion uint64               `cbor:"2,keyasint,omitempty"`   // the row's expected Version; 0 skips the check
 	Owner     *NewOwner            `cbor:"60,keyasint,omitempty"`  // nil keeps the current owner
 	Source    iam.MembershipSource `cbor:"360,keyasint,omitempty"` // as in CreateUser
+	// Resume lifts the suspension by an import, which may never run again.
+	Resume bool `cbor:"1180,keyasint,omitempty"`
 }
 
 // Kind implements Command.
@@ -181,7 +186,8 @@ func (*UpdateUser) Revokes() bool { return true }
 
 // needsVersion has the same purpose as CreateUser.needsVersion.
 func (c *UpdateUser) needsVersion() uint64 {
-	return max(withField(c.User.Extended(), 2), withField(c.Owner != nil, 4), provisioned(c.User), accountFields(c.User), membershipFields(c.User, c.Source))
+	return max(withField(c.User.Extended(), 2), withField(c.Owner != nil, 4), withField(c.Resume, iam.SuspensionsSince),
+		provisioned(c.User), accountFields(c.User), membershipFields(c.User, c.Source))
 }
 
 func (c *UpdateUser) event() Event { return Event{"user.updated", c.User.ID.String()} }
@@ -228,6 +234,9 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 			return nil, err
 		}
 		reloadMemberships(tx, &old) // what went with the link is in the audit log already
+	}
+	if c.Resume {
+		liftSuspension(tx, m, &u, iam.DoubtOfImport)
 	}
 	if u.Hold != old.Hold {
 		takeOverHold(tx, iam.ImportUser, u.ID)

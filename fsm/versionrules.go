@@ -37,6 +37,10 @@ const (
 // ruleDoubtSuspends: a person whose entry in another system is missing or unreadable is suspended, and keeps their lasting credentials.
 const ruleDoubtSuspends versionRule = 7
 
+// ruleLossesAreAnnounced: every lost session and every change of a person's standing gets an audit entry, from which signals are made.
+// Applications get logout tokens for swept sessions too, and after their own deletion.
+const ruleLossesAreAnnounced versionRule = 7
+
 // ruleFormerMembersStayProtected: a person whom a service removes from a protected role or group stays protected for a while.
 const ruleFormerMembersStayProtected versionRule = 6
 

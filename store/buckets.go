@@ -148,6 +148,9 @@ import (
 //	site_people              user id, or zero → iam.SitePerson
 //	dormant                  user id → iam.DormantAccount
 //	dormant_by_expiry        time, user id → user id
+//	deleted_clients          id → iam.DeletedClient
+//	deleted_clients_by_name  digest of the client_id, id → id
+//	deleted_clients_by_expiry time, id → id
 //	blocked_names            id of a deleted user → iam.BlockedNames
 //	blocked_names_by_name    SHA-256 of the folded username or email address, user id → user id
 //	reported_blocks          site's id, or zero → iam.ReportedBlocks
@@ -400,7 +403,7 @@ var (
 	}
 
 	// tables in the order in which Check and Load walk them.
-	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks, &madeCredentials, &ruleMarks, &leakedSecrets, &siteProfiles, &invitations, &accessRequests, &sitePeople, &dormantAccounts, &blockedNames, &reportedBlocks, &authority, &posixIdentities, &posixState, &sshKeys, &sshAuthority, &siteProtection, &keyReplacement}
+	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks, &madeCredentials, &ruleMarks, &leakedSecrets, &siteProfiles, &invitations, &accessRequests, &sitePeople, &dormantAccounts, &blockedNames, &reportedBlocks, &authority, &posixIdentities, &posixState, &sshKeys, &sshAuthority, &siteProtection, &keyReplacement, &deletedClients}
 )
 
 const metaBucket = "meta"

@@ -20,6 +20,8 @@ func CheckSetupLink(m Moment, u iam.User) error {
 	case OwnerOf(m.State, u).IsDirectory():
 		return iam.Errorf(iam.Conflict, "An LDAP directory checks the password of this account. Reset the password in the directory. "+
 			"To have Keystone check the password instead, run keystone user update with --owner local.")
+	case u.Suspended():
+		return iam.Errorf(iam.Conflict, "%s Correct that entry first.", UserSuspended.Reason(nil))
 	case secondFactorIsAtProvider(m.State, u.ID) && (iam.Unusable(u.PasswordHash) || NeedsSecondFactor(m.State, u)):
 		return iam.Errorf(iam.Conflict, "This user's only second factor is at an identity provider. Anybody who got hold of a reset link could sign in without that factor. "+
 			"Instead, set a temporary password and give it to the user yourself.")

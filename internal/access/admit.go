@@ -167,6 +167,8 @@ func Admit(m Moment, e Entry) Decision {
 		return ProviderWithdrawn
 	case e.session != nil && m.applies(OriginsSince) && TimedOutWithBrowser(m.State, *e.session, m.Now):
 		return SessionTimedOut
+	case e.Occasion == KeyUse && m.applies(standingSince) && lostEveryProvider(m.State, u):
+		return ProviderWithdrawn
 	case e.Client == nil:
 		return Admitted
 	case !e.Client.Active, isBannedCommandLine(m, e.Client):

@@ -15,25 +15,22 @@ const LeftDirectory = Decision(iam.CauseLeftDirectory)
 // AdmitAtSites returns the lasting reason for which the center refuses a person, or Admitted. A lockout after wrong passwords and a
 // sign-in step that is still due don't count. Neither does the end of the account, which sites enforce by their own clock.
 func AdmitAtSites(r *store.Reader, u iam.User, p iam.SitePerson) Decision {
-	switch decision := Admit(Moment{State: r, Version: Latest}, Entry{Occasion: FirstFactor, User: u}); {
-	case decision != Admitted:
-		return decision
-	case u.LockedUntil == iam.LockedByAdministrator:
-		return UserLocked
-	case p.LeftDirectory:
-		return LeftDirectory
-	case lostEveryProvider(r, u, p):
-		return ProviderWithdrawn
+	status := StandingOf(Moment{State: r, Version: Latest}, u).Status
+	switch {
+	case status != Admitted || !p.LeftDirectory:
+		return status
+	case r.ActiveCommands() >= iam.SuspensionsSince: // the user's row is about to say whether the person is missing or disabled
+		return UserSuspended
 	}
-	return Admitted
+	return LeftDirectory
 }
 
 // lostEveryProvider tells whether somebody could sign in only through identity providers, of which none is left and enabled.
-func lostEveryProvider(r *store.Reader, u iam.User, p iam.SitePerson) bool {
-	if !iam.Unusable(u.PasswordHash) || OwnerOf(r, u).IsDirectory() || hasEnabledLink(r, u.ID) {
+func lostEveryProvider(r *store.Reader, u iam.User) bool {
+	if !iam.Unusable(u.PasswordHash) || u.Fed || u.OwningDirectory != "" || hasEnabledLink(r, u.ID) {
 		return false
 	}
-	hadProvider := p.LostProvider || len(r.LinksOf(u.ID)) > 0
+	hadProvider := len(r.LinksOf(u.ID)) > 0 || r.RuleMarks(u.ID).LostProvider || r.SitePerson(u.ID).LostProvider
 	return hadProvider && !slices.ContainsFunc(r.FactorsOf(u.ID), func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey })
 }
 

@@ -68,6 +68,8 @@ func (d Decision) Reason(client *iam.Client) string {
 		return "The person was deleted or disabled in their LDAP directory, or no longer matches its user filter."
 	case UserSuspended:
 		return "The account is suspended, because its entry in the system that it comes from is missing or unreadable."
+	case ProviderWithdrawn:
+		return "The identity provider with which the person signs in is disabled, or no longer connected to the account."
 	case UserBlocked:
 		return "The person is blocked at this site."
 	case FeedExpired:

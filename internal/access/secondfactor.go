@@ -48,19 +48,16 @@ func StrengthOfToken(acr string, amr []string) Strength {
 func ResetNeedsSetupCode(r *store.Reader, u iam.User) bool {
 	hasOneAtSite := slices.ContainsFunc(r.SitePerson(u.ID).Uses, func(use iam.SiteUse) bool { return use.FactorIndex != 0 })
 	hadFactor := u.AwaitsFactor || HasSecondFactor(r, u.ID) || hasOneAtSite
-	if u.AwaitsFactor = false; NeedsSecondFactor(r, u) {
+	u.AwaitsFactor = false
+	standing := StandingOf(Moment{State: r, Now: r.Now(), Version: Latest}, u)
+	if standing.NeedsSecondFactor(nil) {
 		return true
 	}
 	const pageSize = 500
 	for page := r.Clients(iam.ID{}, pageSize); hadFactor && len(page) > 0; page = r.Clients(page[len(page)-1].ID, pageSize) {
-		if ClientsNeedSecondFactor(r, u, page) {
+		if standing.NeedsSecondFactor(page) {
 			return true
 		}
 	}
 	return false
-}
-
-// ClientsNeedSecondFactor tells whether one of the clients is open to the user, and requires a second factor.
-func ClientsNeedSecondFactor(r *store.Reader, u iam.User, clients []iam.Client) bool {
-	return slices.ContainsFunc(clients, func(c iam.Client) bool { return c.Active && c.SecondFactor && isAssigned(r, u, &c) })
 }

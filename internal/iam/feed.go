@@ -162,6 +162,9 @@ type FedUser struct {
 	Posix PosixChoice `cbor:"600,keyasint,omitzero"`
 
 	SSHKeys []SSHKey `cbor:"610,keyasint,omitempty"`
+
+	// Suspended says that Active is false only because of a Suspension. A site that does not know this field disables the person.
+	Suspended bool `cbor:"1180,keyasint,omitempty"`
 }
 
 // FedMembership is a role or group that somebody has for a limited time.

@@ -73,6 +73,7 @@ var ProviderFields = Fields[Provider]{
 	{Go: "CreatedAt"},
 	{Go: "Version"},
 	{Go: "SignOut"},
+	{Go: "Brake"},
 }
 
 // changesWhoVouches tells whether somebody else could answer for the people who are linked to a SAML provider.

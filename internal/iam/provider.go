@@ -42,6 +42,8 @@ type Provider struct {
 	Version   uint64 `cbor:"16,keyasint"` // log index of the last change
 	// SignOut is set while sessions that the provider has opened are being ended. Only the state machine writes it.
 	SignOut *ProviderSignOut `cbor:"50,keyasint,omitempty"`
+	// Brake is that of a directory. Only the state machine writes it.
+	Brake LeaverBrake `cbor:"1180,keyasint,omitzero"`
 }
 
 // Revision is the id and the version of the row.

@@ -18,6 +18,11 @@ type RuleMarks struct {
 	ProtectedUntil Time `cbor:"760,keyasint,omitempty"`
 	// OffboardedAt is when a user was last offboarded, here or at the source of an import. Exports pass it on.
 	OffboardedAt Time `cbor:"830,keyasint,omitempty"`
+	// LostProvider says that a user without a password has lost their last connected account.
+	LostProvider bool `cbor:"1180,keyasint,omitempty"`
+	// Unvouched says that the audit log has announced that no provider vouches for a user. One provider can have too many users for the
+	// command that changes it, so the state before a command does not tell.
+	Unvouched bool `cbor:"1181,keyasint,omitempty"`
 	// LockedDownAt is when a client was last locked down. Certificates and platform tokens from before are void.
 	LockedDownAt Time `cbor:"741,keyasint,omitempty"`
 	// ReplacedSecrets are the digests of a client's last secrets, newest first. A lock-down counts them as leaked.

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
@@ -63,7 +64,7 @@ func (r *round) accessHasEnded(client iam.Client, n iam.LogoutNotice) bool {
 		user, _ = s.User(n.User)
 		return nil
 	})
-	return !user.Active || user.Blocked || !client.Active || client.UpdatedAt == n.Since // a site locks a client without disabling it
+	return access.StatusOfAccount(user, r.Now()) != access.Admitted || !client.Active || client.UpdatedAt == n.Since // a site locks a client without disabling it
 }
 
 var errTokenRefused = errors.New("the application refused the logout token")

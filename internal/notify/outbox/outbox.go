@@ -126,7 +126,7 @@ func (r *round) begin(ctx context.Context) error {
 				r.clients[id] = &recipient{}
 			}
 			r.clients[id].busy = true
-			client, ok := s.Client(id)
+			client, ok := s.LogoutRecipient(id)
 			if !ok || client.BackchannelURI == "" || iam.IsSiteAddress(client.BackchannelURI) { // since the login ended
 				r.finished = append(r.finished, report{client: id, done: due})
 				continue

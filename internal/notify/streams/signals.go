@@ -6,9 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/state/audit"
@@ -30,12 +28,13 @@ const (
 // SignalTypes are the types of signals that a receiver can ask for.
 var SignalTypes = []string{sessionRevoked, credentialChange, accountDisabled, accountEnabled, accountPurged}
 
-// signals says which signal follows from an entry of the audit log.
-var signals = map[string]string{
-	"session.ended": sessionRevoked, "session.replayed": sessionRevoked, "browser.ended": sessionRevoked, "user.revoked": sessionRevoked, "factor.reset": sessionRevoked,
-	"password.changed": credentialChange, "password.set": credentialChange, "password.reset": credentialChange, "factor.added": credentialChange, "factor.removed": credentialChange,
-	"user.disabled": accountDisabled, "user.locked_down": accountDisabled, "user.expired": sessionRevoked, "user.enabled": accountEnabled, "user.deleted": accountPurged,
-	"user.blocked": accountDisabled, "user.unblocked": accountEnabled,
+// signals has the type of each signal that an entry of the audit log can give.
+var signals = map[iam.Signal]string{
+	iam.SignalSessionRevoked:   sessionRevoked,
+	iam.SignalCredentialChange: credentialChange,
+	iam.SignalAccountDisabled:  accountDisabled,
+	iam.SignalAccountEnabled:   accountEnabled,
+	iam.SignalAccountPurged:    accountPurged,
 }
 
 // credentials are the credential types of CAEP 1.0 §3.3 for the factors that entries name.
@@ -46,11 +45,7 @@ func wants(s iam.Stream, e iam.AuditEntry) bool {
 	if s.Kind == iam.StreamWebhook {
 		return audit.IsOfType(e, s.Events)
 	}
-	happened := e.Result == iam.AuditSuccess || e.Type == "session.replayed" // which refuses the token and ends the session
-	if kind, known := signals[e.Type]; !known || !happened || !slices.Contains(s.Events, kind) {
-		return false
-	}
-	if signals[e.Type] == accountEnabled && strings.HasSuffix(e.Reason, fsm.StillShutOut) {
+	if kind, known := signals[e.Signal()]; !known || !slices.Contains(s.Events, kind) {
 		return false
 	}
 	user, err := iam.ParseID(e.Target)
@@ -65,7 +60,7 @@ func jtiOf(stream iam.Stream, e iam.AuditEntry) string {
 // event makes the security event token of an entry (RFC 8417, SSF 1.0 §4).
 func (s *Service) event(stream iam.Stream, e iam.AuditEntry) (string, error) {
 	user := map[string]any{"format": "iss_sub", "iss": s.View.Settings().Provider(), "sub": e.Target}
-	subject, kind := user, signals[e.Type]
+	subject, kind := user, signals[e.Signal()]
 	if kind == sessionRevoked && !e.Session.IsZero() {
 		subject = map[string]any{"format": "complex", "user": user, "session": map[string]any{"format": "opaque", "id": e.Session.String()}}
 	}

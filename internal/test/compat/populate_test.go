@@ -170,6 +170,8 @@ func populateOrganization(n *node, f *facts) {
 
 	post("/clients", `{"client_id":"leaked","name":"Leaked"}`)
 	post("/clients/leaked/lock-down", "") // leaves a leaked secret and rule marks
+	post("/clients", `{"client_id":"gone","name":"Gone","redirect_uris":["https://gone.example/back"],"backchannel_logout_uri":"https://gone.example/out"}`)
+	n.call(operator, "DELETE "+admin+"/clients/gone", "") // leaves the recipient of its logout tokens
 
 	salt, encode := []byte("sixteen byte salt"), base64.RawStdEncoding.EncodeToString
 	hash := "$argon2id$v=19$m=64,t=1,p=1$" + encode(salt) + "$" + encode(argon2.IDKey([]byte("an old refresh token"), salt, 1, 64, 1, 32))

@@ -1,0 +1,86 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// Standing is what a person may do, however they sign in. Whatever reports on a person reads it, and not the fields of their row: signals,
+// audit entries, exports, feeds, lists and resets.
+type Standing struct {
+	// Status is Admitted, or the lasting reason for which the person has no access. It is UserSuspended only if nothing else keeps them
+	// out. A lockout after wrong passwords and a site's outdated feed don't count, because they say nothing about the person.
+	Status Decision
+
+	at   Moment
+	user iam.User
+}
+
+// StandingOf returns the standing of a user.
+func StandingOf(m Moment, u iam.User) Standing {
+	status := StatusOfAccount(u, m.Now)
+	if status == Admitted || status == UserSuspended {
+		if vouched := StatusAtProviders(m.State, u); vouched != Admitted {
+			status = vouched
+		} else if awaitsConfirmation(m, u) {
+			status = AddressUnconfirmed
+		}
+	}
+	return Standing{Status: status, at: m, user: u}
+}
+
+// HasAccess tells whether the Status of a user is Admitted at that time.
+func HasAccess(r *store.Reader, u iam.User, now iam.Time) bool {
+	return StandingOf(Moment{State: r, Now: now, Version: Latest}, u).Status == Admitted
+}
+
+// StatusOfAccount is the part of Standing.Status that the user's row decides.
+func StatusOfAccount(u iam.User, now iam.Time) Decision {
+	switch {
+	case !u.Active:
+		return UserDisabled
+	case u.ExpiredAt(now):
+		return UserExpired
+	case u.Blocked:
+		return UserBlocked
+	case u.LeftDirectory && !u.SuspendedBy(iam.DoubtOfDirectory):
+		return LeftDirectory
+	case u.LockedUntil == iam.LockedByAdministrator:
+		return UserLocked
+	case u.Suspended():
+		return UserSuspended
+	}
+	return Admitted
+}
+
+// StatusAtProviders is the part of Standing.Status that identity providers decide: somebody who depends on them needs an enabled one.
+func StatusAtProviders(r *store.Reader, u iam.User) Decision {
+	switch {
+	case OwnerOf(r, u).Withdrawn():
+		return OwnerWithdrawn
+	case lostEveryProvider(r, u):
+		return ProviderWithdrawn
+	}
+	return Admitted
+}
+
+// Rights returns the roles, groups and scopes that the person can use. Somebody without access has none.
+func (s Standing) Rights() Subject {
+	if s.Status != Admitted {
+		return Subject{}
+	}
+	return Resolve(s.at.State, s.user)
+}
+
+// NeedsSecondFactor tells whether the account requires a second factor, or one of the clients does that is open to the person.
+func (s Standing) NeedsSecondFactor(clients []iam.Client) bool {
+	return NeedsSecondFactor(s.at.State, s.user) || slices.ContainsFunc(clients, func(c iam.Client) bool {
+		asksForCode := s.at.applies(standingSince) && c.Passwords == iam.PasswordsWithCode
+		return c.Active && (c.SecondFactor || asksForCode) && isAssigned(s.at.State, s.user, &c)
+	})
+}
+
+// standingSince is the command version from which commands follow all of a Standing.
+const standingSince = 7
