@@ -121,6 +121,8 @@ type AccessLoss struct {
 	SiteLosses []SiteLoss `json:"site_losses,omitzero"`
 	// How many people can no longer sign in at all.
 	SignIn int `json:"sign_in,omitzero"`
+	// How many of these people are only suspended, so that their API keys and device passwords return if you undo the change in time.
+	Suspended int `json:"suspended,omitzero"`
 	// How many personal API keys stop working.
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.
@@ -133,6 +135,8 @@ type AccessLoss struct {
 	Usernames []string `json:"usernames,omitzero"`
 	// Whether the caller is among the affected people.
 	AffectsCaller bool `json:"affects_caller,omitzero"`
+	// For each changed identity provider that Keystone could not ask about its people, by name, the reason. More people may lose access.
+	Unchecked map[string]string `json:"unchecked,omitzero"`
 	// How many of the resources in `names` Keystone would refuse to change. Only in previews that send `names`. The other numbers assume
 	// that these resources stay unchanged.
 	Refused int `json:"refused,omitzero"`

@@ -34,6 +34,8 @@ type Provider struct {
 	GroupBaseDN string `json:"group_base_dn"`
 	// An additional LDAP filter that people must match.
 	UserFilter string `json:"user_filter"`
+	// How many people have vanished from an LDAP directory at once. Present while Keystone waits for you to confirm that they have left.
+	UnconfirmedLeavers int `json:"unconfirmed_leavers,omitzero"`
 	// The roles that members of LDAP groups get.
 	GroupRoles []string `json:"group_roles"`
 	// Whether Keystone copies each person's groups from the identity provider.

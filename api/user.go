@@ -96,8 +96,14 @@ type User struct {
 	Fed          bool `json:"fed,omitzero"`
 	SitePassword bool `json:"site_password,omitzero"` // Whether the password was set at this site, and works only here.
 	Blocked      bool `json:"blocked,omitzero"`       // Whether the person is blocked at this site.
-	// Whether the person has no access, because the LDAP directory that owns the account has deleted or disabled them.
+	// Whether the person has no access, because the LDAP directory that owns the account has disabled them or no longer shows them.
 	LeftDirectory bool `json:"left_directory,omitzero"`
+	// Why the person has no access, such as `user_disabled`, `user_suspended` or `provider_withdrawn`. Absent if they have access.
+	NoAccess string `json:"no_access,omitzero"`
+	// The sources in which the entry of a suspended person is missing or unreadable: `directory`, `import` or `center`.
+	SuspendedBy []string `json:"suspended_by,omitzero"`
+	// If a suspended person is back before this time, their API keys and device passwords work again.
+	CredentialsKeptUntil time.Time `json:"credentials_kept_until,omitzero"`
 	// Whether the person has no second factor yet, and needs a setup code from an administrator to add one. This applies at a site, and after a reset.
 	NeedsSetupCode bool `json:"needs_setup_code,omitzero"`
 

@@ -48,3 +48,9 @@ func (c *Client) TestProviderUser(ctx context.Context, name, user string) (out a
 	err = c.call(ctx, http.MethodPost, inPath("/admin/providers", name)+"/test?user="+url.QueryEscape(user), nil, &out)
 	return out, err
 }
+
+// ConfirmLeavers has Keystone suspend the people who have vanished from an LDAP directory, although they are unusually many.
+func (c *Client) ConfirmLeavers(ctx context.Context, name string) (out api.Message, err error) {
+	err = c.call(ctx, http.MethodPost, inPath("/admin/providers", name)+"/confirm-leavers", nil, &out)
+	return out, err
+}

@@ -180,17 +180,9 @@ func exportedHash(hash string) string {
 	return strings.TrimPrefix(hash, iam.UnusableHash)
 }
 
-// withBlockAsHold shows a blocked user as disabled by an administrator, because other systems and clusters know nothing of blocks.
-func withBlockAsHold(u *iam.User) *iam.User {
-	if u.Blocked {
-		u = new(*u)
-		u.Active, u.Hold = false, cmp.Or(u.Hold, iam.HoldDisabled)
-	}
-	return u
-}
-
 func userRows(s *side, t *target, u *iam.User) [][]any {
-	u = s.withBackedMemberships(withBlockAsHold(u))
+	u, suspended := withExportedStanding(s.Reader, u)
+	u = s.withBackedMemberships(u)
 	name := iam.Fold(u.Username)
 	switch t {
 	case usersTable:
@@ -207,6 +199,7 @@ func userRows(s *side, t *target, u *iam.User) [][]any {
 	more := exportedUser{UserDetails: userDetails(u), Posix: s.posix(u.ID), Groups: sortedNames(u.Groups, s.groupName), Memberships: s.exportedMemberships(u)}
 	more.SSHKeys, more.OffboardedAt = s.exportedSSHKeys(u.ID), s.RuleMarks(u.ID).OffboardedAt.Std()
 	more.HasFactor = access.HasSecondFactor(s.Reader, u.ID)
+	more.Suspended = suspended
 	if u.Email != lowerDomain(u.Email) {
 		more.Email = u.Email
 	}

@@ -70,7 +70,9 @@ func createdUnless(adopted bool, created time.Time) time.Time {
 }
 
 func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
-	here = withBlockAsHold(here)
+	if !s.Active || here.Blocked || here.Suspended() { // no import can change what this cluster's own providers say
+		here, _ = withExportedStanding(v.now.Reader, here)
+	}
 	f.differ("external_id", s.ExternalID != "" && s.ExternalID != here.ExternalID)
 	f.differ("username", !sameName(s.Username, here.Username))
 	f.differ("email", !sameName(s.Email, here.Email))
@@ -85,6 +87,7 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 	v.memberships(&f, s, here)
 	details := userDetails(here)
 	details.PreviousHashes = s.PreviousHashes // they move on with the password
+	details.Suspended = s.Suspended && !here.Active
 	v.settleEvents(&details, s, here.ID)
 	f.details(s.UserDetails, details, v.detailed)
 	v.posix(&f, s.Posix, here.ID)

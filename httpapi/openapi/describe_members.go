@@ -255,6 +255,8 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"SiteAccessUser.site": "ship7",
 	"SiteEvent.break":     leftOut{}, "ExposedPerson.problem": leftOut{}, "reset_url": leftOut{}, "pending_sites": leftOut{},
 	"OneTimeCode.code": "k3fa-x7qm-2dnb", "OneTimeCodeRequest.expires_in": 3600, "User.locked_by": leftOut{}, "User.protected_because": leftOut{},
+	"User.no_access": leftOut{}, "User.suspended_by": leftOut{}, "User.credentials_kept_until": leftOut{},
+	"AccessLoss.suspended": leftOut{}, "unconfirmed_leavers": leftOut{}, "unchecked": leftOut{},
 	"fed": leftOut{}, "User.site_password": leftOut{}, "User.blocked": leftOut{}, "User.left_directory": leftOut{}, "User.needs_setup_code": leftOut{}, "SessionsEnded.setup_code": leftOut{},
 
 	"Problem.rule": leftOut{}, "FieldProblem.rule": "email", "ImportNote.rule": leftOut{}, "ImportFileNote.rule": leftOut{},

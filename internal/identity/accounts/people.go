@@ -56,6 +56,10 @@ func (s *Service) UpdateUser(ctx context.Context, t Target, c UserChange) (iam.U
 	res, err := s.on(ctx, t, action, func(u iam.User) (fsm.Command, error) {
 		was = u
 		c := s.applyHold(t, &u, c)
+		resume := u.SuspendedBy(iam.DoubtOfImport) && c.Active != nil && *c.Active && !t.Provisioning
+		if resume {
+			was.Active = false // it needs the same permissions as enabling the account
+		}
 		if err := s.State.Read(func(r *store.Reader) error {
 			if err := c.administer(r, &u); err != nil {
 				return err
@@ -70,7 +74,7 @@ func (s *Service) UpdateUser(ctx context.Context, t Target, c UserChange) (iam.U
 			}
 		}
 		owner, err := s.planTransfer(ctx, u, c.Owner, t.By)
-		return &fsm.UpdateUser{User: u, IfVersion: u.Version, Owner: owner}, err
+		return &fsm.UpdateUser{User: u, IfVersion: u.Version, Owner: owner, Resume: resume}, err
 	})
 	if err == nil {
 		err = res.Decode(&changed)

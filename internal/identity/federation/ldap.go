@@ -39,7 +39,8 @@ type Person struct {
 // Found is what the entry of a person says.
 type Found struct {
 	Identity
-	Roles []iam.ID // that the groups of the person stand for
+	Roles     []iam.ID // that the groups of the person stand for
+	InNoGroup bool     // the provider uses groups, and none was found
 	// Emails and Usernames are all that the entry has. Identity has the first of each, but servers may list them in any order.
 	Emails, Usernames []string
 	Stamp             iam.PasswordStamp
@@ -85,7 +86,7 @@ func (s *Service) checkPassword(d *directory, who Person, password string) (foun
 		return found, false, nil
 	case err != nil:
 		return found, false, explainLDAP(err)
-	case disabledBy(entries[0], s.Now().Std()) != "": // not every server looks at all of these
+	case disabledBy(entries[0], s.Now().Std()) != "", unreadableBy(entries[0], s.Now().Std()) != "": // not every server looks at all of these
 		return Found{Cause: iam.CauseLeftDirectory}, false, nil
 	}
 	if d.needsGroups() {
@@ -193,7 +194,7 @@ func identityOf(e *ldap.Entry) (Identity, error) {
 		i.Subject = attributeUUID + ":" + id
 	}
 	if i.Subject == "" || len(i.Subject) > iam.MaxSubject {
-		return i, errors.New("the directory returns neither entryUUID nor objectGUID: allow the search account to read one of them")
+		return i, errNoIDs
 	}
 	return i, nil
 }
@@ -212,6 +213,7 @@ func (d *directory) describe(e *ldap.Entry) (found Found, err error) {
 	if err != nil {
 		return found, err
 	}
+	found.InNoGroup = len(groups) == 0
 	if d.SyncGroups {
 		found.Groups = d.synced(groups)
 	}
@@ -227,7 +229,7 @@ func explainLDAP(err error) error {
 	}
 	switch refused.ResultCode {
 	case ldap.LDAPResultNoSuchObject:
-		return errors.New("the configured base DN does not exist in the directory")
+		return errNoBase
 	case ldap.ErrorNetwork:
 		return fmt.Errorf("the connection to the directory was lost: %w", outbound.Explain(refused.Err))
 	case ldap.ErrorFilterCompile:

@@ -13,3 +13,8 @@ import (
 func disabledBy(e *ldap.Entry, now time.Time) string {
 	return accountstate.Read(e.GetEqualFoldAttributeValues, now).KeptOutBy(now)
 }
+
+// unreadableBy returns an attribute that may disable the entry, but whose value Keystone can't read, or "".
+func unreadableBy(e *ldap.Entry, now time.Time) string {
+	return accountstate.Read(e.GetEqualFoldAttributeValues, now).UnreadableBy
+}

@@ -1,9 +1,11 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +20,9 @@ const MaxSought = 100
 // Standing is what a directory says of a person now.
 type Standing struct {
 	Present bool // neither gone, nor disabled, nor outside the filter
+	// Disabled says that the entry itself keeps the person out. Of anybody else who is not Present, Keystone only infers that they have left.
+	Disabled bool
+	// Found has only the identity and the password's stamp if the entry is outside the filter.
 	Found
 }
 
@@ -37,15 +42,51 @@ func (s *Service) Standings(ctx context.Context, p iam.Provider, subjects []stri
 	return all, err
 }
 
-func (d *directory) standings(subjects []string, now time.Time) (map[string]Standing, error) {
+// ShowsNobody tells whether an error says that the directory has answered, but hides all its people from the search account.
+func ShowsNobody(err error) bool { return errors.Is(err, errNoIDs) || errors.Is(err, errNoBase) }
+
+var (
+	errNoIDs  = errors.New("the directory returns neither entryUUID nor objectGUID: allow the search account to read one of them")
+	errNoBase = errors.New("the configured base DN does not exist in the directory")
+)
+
+func (d *directory) searchSubjects(p iam.Provider, subjects []string) (*ldap.SearchResult, error) {
 	var ids strings.Builder
 	for _, subject := range subjects {
 		attribute, value, _ := strings.Cut(subject, ":")
 		fmt.Fprintf(&ids, "(%s=%s)", attribute, escapedID(attribute, value))
 	}
-	result, err := d.conn.Search(searchFor(d.Provider, "(|"+ids.String()+")", MaxSought+1, personAttributes...))
+	result, err := d.conn.Search(searchFor(p, "(|"+ids.String()+")", MaxSought+1, personAttributes...))
+	return result, explainLDAP(err)
+}
+
+// addFilteredOut looks for absent people without the provider's filter. Many filters hide disabled entries, which must not pass for
+// missing ones.
+func (d *directory) addFilteredOut(all map[string]Standing, subjects []string, now time.Time) error {
+	absent := slices.DeleteFunc(slices.Clone(subjects), func(subject string) bool {
+		standing, told := all[subject]
+		return !told || standing.Present || standing.Disabled
+	})
+	if len(absent) == 0 || d.Directory.Filter == "" {
+		return nil
+	}
+	result, err := d.searchSubjects(iam.Provider{Directory: &iam.Directory{Base: d.Directory.Base}}, absent)
 	if err != nil {
-		return nil, explainLDAP(err)
+		return err
+	}
+	for _, e := range result.Entries {
+		if i, problem := identityOf(e); problem == nil {
+			found := Found{Identity: i, Stamp: passwordStamp(e), storedPassword: storedPassword(e)}
+			all[i.Subject] = Standing{Disabled: disabledBy(e, now) != "", Found: found}
+		}
+	}
+	return nil
+}
+
+func (d *directory) standings(subjects []string, now time.Time) (map[string]Standing, error) {
+	result, err := d.searchSubjects(d.Provider, subjects)
+	if err != nil {
+		return nil, err
 	}
 	if len(result.Entries) == 0 {
 		if err := showsIDs(d.conn, d.Provider); err != nil {
@@ -61,7 +102,8 @@ func (d *directory) standings(subjects []string, now time.Time) (map[string]Stan
 		if problem != nil { // the entry could be anybody's, so nobody is known to be absent
 			return nil, problem
 		}
-		if disabledBy(e, now) != "" {
+		if disabled := disabledBy(e, now) != ""; disabled || unreadableBy(e, now) != "" {
+			all[i.Subject] = Standing{Disabled: disabled}
 			continue
 		}
 		found, problem := d.describe(e)
@@ -71,7 +113,7 @@ func (d *directory) standings(subjects []string, now time.Time) (map[string]Stan
 			err = problem
 		}
 	}
-	return all, err
+	return all, cmp.Or(err, d.addFilteredOut(all, subjects, now))
 }
 
 // FindPerson returns the one person whom a directory admits under a name or an email address.
@@ -94,7 +136,26 @@ func showsIDs(conn *ldap.Conn, p iam.Provider) error {
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded):
 		return nil
 	case err == nil && len(result.Entries) == 0:
-		return errors.New("the directory returns neither entryUUID nor objectGUID: allow the search account to read one of them")
+		return errNoIDs
 	}
 	return explainLDAP(err)
+}
+
+// ShowsGroups tells whether the search account can see any group or membership at all.
+func (s *Service) ShowsGroups(ctx context.Context, p iam.Provider) (shows bool, err error) {
+	const anyGroup = "(|(member=*)(uniqueMember=*)(objectClass=posixGroup)(objectClass=group))"
+	err = s.askDirectory(ctx, p, ldapPatience, func(d *directory) error {
+		for _, search := range []iam.Directory{{Base: d.groupBase(), Filter: anyGroup}, {Base: p.Directory.Base, Filter: "(memberOf=*)"}} {
+			result, err := d.conn.Search(searchFor(iam.Provider{Directory: &search}, "", 1, "1.1"))
+			// Groups count as hidden only after a complete search. Limits on size, time or unindexed searches must not hold up a removal.
+			if ldap.IsErrorWithCode(err, ldap.ErrorNetwork) {
+				return explainLDAP(err)
+			}
+			if shows = err != nil || len(result.Entries) > 0; shows {
+				break
+			}
+		}
+		return nil
+	})
+	return shows, err
 }

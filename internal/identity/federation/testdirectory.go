@@ -90,6 +90,10 @@ func (d *directory) testPerson(r *Report, name string, now time.Time) {
 		r.Add("standing", "", fmt.Errorf("according to its attribute %s, this directory entry is disabled, has expired or is not a person", attribute))
 		return
 	}
+	if attribute := unreadableBy(entry, now); attribute != "" {
+		r.Add("standing", "", fmt.Errorf("the attribute %s may disable this directory entry, but its value is not valid: correct or remove it", attribute))
+		return
+	}
 	found, err := d.describe(entry)
 	if !r.Add("attributes", fmt.Sprintf("username %q, name %q, email %q", found.Username, found.DisplayName, found.Email), err) {
 		return

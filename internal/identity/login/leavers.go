@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -58,21 +59,25 @@ func (s *Service) followDirectories(ctx context.Context) error {
 			return err
 		}
 	}
+	s.settleRound(ctx, round, true)
 	return round.problem()
 }
 
-// directoryRound remembers, by provider, which directories have failed and which gave no answer at all.
+// directoryRound remembers, by provider, which directories have failed, which gave no answer at all, and who has vanished.
 type directoryRound struct {
 	failed map[iam.ID]error
 	silent map[iam.ID]bool
+	counts map[iam.ID]headCount
 }
 
-func newDirectoryRound() directoryRound { return directoryRound{map[iam.ID]error{}, map[iam.ID]bool{}} }
+func newDirectoryRound() directoryRound {
+	return directoryRound{map[iam.ID]error{}, map[iam.ID]bool{}, map[iam.ID]headCount{}}
+}
 
 func (r directoryRound) problem() error { return errors.Join(slices.Collect(maps.Values(r.failed))...) }
 
 // askAbout asks the directories about the accounts that choose returns, and applies the answers. What the directories do wrong is
-// left in the round.
+// left in the round, and so are the people who have vanished: see settleRound.
 func (s *Service) askAbout(ctx context.Context, round directoryRound, choose func(*store.Reader) []access.AccountOwner) error {
 	due := map[iam.ID][]access.AccountOwner{} // by provider
 	var askedAfter uint64
@@ -89,12 +94,19 @@ func (s *Service) askAbout(ctx context.Context, round directoryRound, choose fun
 	}
 	for provider, accounts := range due {
 		standings, err := s.askStandings(ctx, accounts...)
+		count := round.counts[provider]
 		for _, account := range accounts {
-			if standing, told := standings[account.Link.Subject]; told {
-				_, _, problem := s.applyStanding(ctx, account, standing, askedAfter)
-				err = cmp.Or(err, problem)
+			var problem error
+			switch standing, told := standings[account.Link.Subject]; {
+			case !told:
+			case s.countVanished(&count, account, standing, askedAfter):
+				_, problem = s.followPassword(ctx, account, standing, askedAfter)
+			default:
+				_, _, problem = s.applyStanding(ctx, account, standing, askedAfter)
 			}
+			err = cmp.Or(err, problem)
 		}
+		round.counts[provider] = count
 		round.failed[provider], round.silent[provider] = cmp.Or(round.failed[provider], err), standings == nil
 	}
 	return nil
@@ -126,7 +138,17 @@ func (s *Service) askStandings(ctx context.Context, accounts ...access.AccountOw
 	if accounts[0].Withdrawn() {
 		return absent, nil
 	}
-	return s.Federation.Standings(ctx, accounts[0].Provider, slices.Sorted(maps.Keys(absent)))
+	standings, err := s.Federation.Standings(ctx, accounts[0].Provider, slices.Sorted(maps.Keys(absent)))
+	if standings == nil && federation.ShowsNobody(err) && s.canSuspend() {
+		return absent, nil
+	}
+	hidesGroups := sync.OnceValue(func() bool { return s.hidesGroups(ctx, accounts[0].Provider) })
+	for _, account := range accounts {
+		if found := standings[account.Link.Subject].Found; s.losesAllGroups(account.Link, found) && hidesGroups() {
+			standings[account.Link.Subject] = federation.Standing{Found: found}
+		}
+	}
+	return standings, err
 }
 
 // applyStanding gives an account its names and the roles of its groups, and signs it out if the person is not admitted or has a new
@@ -150,8 +172,15 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 				"Remote sites may use the old status until a later attempt succeeds", "provider", asked.Directory, "error", problem)
 		}
 		news := fsm.FollowDirectory{Link: asked.Link, AskedAfter: askedAfter, Left: !standing.Present}
+		news.Missing = s.isMissing(standing)
 		if user, newPassword, err = s.recordAnswer(ctx, &news, standing.Found, ""); err != nil {
 			return false, false, err
+		}
+		if user.SuspendedBy(iam.DoubtOfDirectory) { // losing a role or a group would end credentials for good
+			return false, newPassword, nil
+		}
+		if news.Missing && !user.LeftDirectory { // a later answer has found the person
+			return true, newPassword, nil
 		}
 		signedIn = signedIn && !user.LeftDirectory
 		_, err = s.takeRoles(ctx, system, user, asked.Provider, standing.Roles)
@@ -237,10 +266,19 @@ func (s *Service) followDirectory(ctx context.Context, o fsm.Origin, user iam.Us
 		if continued {
 			return nil
 		}
-		return iam.Unavailable(time.Second, "Keystone can't check your account with your organization's directory right now. Try again in a moment.").Because(iam.CauseDirectoryUnreachable)
+		return errDirectoryUnavailable()
 	}
 	s.slowDirectories.Delete(owner.Provider.ID)
-	admitted, newPassword, err := s.applyStanding(ctx, owner, standings[owner.Link.Subject], meta.Index)
+	var admitted, newPassword bool
+	switch standing := standings[owner.Link.Subject]; {
+	case user.LeftDirectory || owner.Withdrawn() || !s.isMissing(standing) || !s.stopsAtBrake(ctx, owner.Provider):
+		admitted, newPassword, err = s.applyStanding(ctx, owner, standing, meta.Index)
+	case continued: // as while the directory can't be reached
+		admitted = true
+		newPassword, err = s.followPassword(ctx, owner, standing, meta.Index)
+	default:
+		return errDirectoryUnavailable()
+	}
 	if err == nil && newPassword && continued {
 		return iam.Errorf(iam.InvalidGrant, "The account's password was changed. Sign in again.").Because(iam.Cause(access.AccessLapsed))
 	}
@@ -249,4 +287,8 @@ func (s *Service) followDirectory(ctx context.Context, o fsm.Origin, user iam.Us
 	}
 	s.refused(o, user.ID, iam.AccountDisabled, iam.CauseLeftDirectory)
 	return access.LeftDirectory.Refusal(user)
+}
+
+func errDirectoryUnavailable() error {
+	return iam.Unavailable(time.Second, "Keystone can't check your account with your organization's directory right now. Try again in a moment.").Because(iam.CauseDirectoryUnreachable)
 }

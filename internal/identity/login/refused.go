@@ -40,7 +40,7 @@ func passwordCause(user iam.User) iam.Cause {
 	switch {
 	case user.ID.IsZero():
 		return iam.CauseUnknownUser
-	case user.PasswordHash == iam.UnusableHash && user.Fed && !user.Active: // a site doesn't get the password of a disabled user
+	case user.PasswordHash == iam.UnusableHash && user.Fed && (!user.Active || user.Suspended()): // a site doesn't get the password of a disabled user
 		return iam.CauseUserDisabled
 	case user.PasswordHash == iam.UnusableHash:
 		return iam.CauseNoPassword

@@ -72,6 +72,7 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 		return "none yet. Keystone will create one when this person first signs in", nil
 	}
 	user.LeftDirectory = false // the directory has just found the person
+	user.Suspension.By &^= iam.DoubtOfDirectory
 	moment := access.Moment{State: r, Now: s.Now(), Version: access.Latest, Settings: s.Settings}
 	if decision := access.Admit(moment, access.Entry{Occasion: access.FirstFactor, User: user}); decision != access.Admitted {
 		return "", fmt.Errorf("the account %s may not sign in: %s", user.Username, decision)

@@ -72,7 +72,7 @@ func rehearse(ctx context.Context, s *resource.Service, caller Caller, r api.App
 	err = s.Rehearse(func(fork *resource.Service, before *store.Store) (err error) {
 		trial := &run{service: fork, caller: caller, request: r, rehearsal: true}
 		if planned, err = trial.all(ctx); err == nil && r.DryRun {
-			planned.Loss, err = countLoss(ctx, before, fork.State.Store)
+			planned.Loss, err = countLoss(ctx, before, fork)
 		}
 		return err
 	})

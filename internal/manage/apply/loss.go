@@ -22,9 +22,13 @@ import (
 )
 
 // countLoss counts the people who have something in one state that they lack in the other. Each of adjust may narrow the comparison.
-func countLoss(ctx context.Context, before, after *store.Store, adjust ...func(*loss.Comparison)) (total *api.AccessLoss, err error) {
+func countLoss(ctx context.Context, before *store.Store, fork *resource.Service, adjust ...func(*loss.Comparison)) (total *api.AccessLoss, err error) {
+	unchecked, err := askChangedProviders(ctx, before, fork)
+	if err != nil {
+		return nil, err
+	}
 	err = before.View(func(was *store.Reader) error {
-		return after.View(func(is *store.Reader) error {
+		return fork.State.Store.View(func(is *store.Reader) error {
 			c := loss.Compare(was, is)
 			for _, f := range adjust {
 				f(c)
@@ -32,6 +36,7 @@ func countLoss(ctx context.Context, before, after *store.Store, adjust ...func(*
 			site.CompareSelections(c, was, is)
 			total = c.Count(ctx)
 			total.SiteLosses = site.Losses(was, is)
+			total.Unchecked = unchecked
 			return nil
 		})
 	})
@@ -101,7 +106,7 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 		if err != nil {
 			return err
 		}
-		counted, err := countLoss(ctx, before, fork.State.Store, func(c *loss.Comparison) {
+		counted, err := countLoss(ctx, before, fork, func(c *loss.Comparison) {
 			c.Caller, c.ListsUsernames = caller.By.Person, caller.By.Grants(iam.ScopeReadUsers)
 			c.Quick = r.SitesOnly
 			if len(rehearsal.changed) > 0 {

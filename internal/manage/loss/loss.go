@@ -50,6 +50,7 @@ type Comparison struct {
 // Loss is what one person loses.
 type Loss struct {
 	SignIn       bool     // they can no longer sign in at all
+	Suspended    bool     // and that is only a suspension
 	Rights       bool     // a role, a scope or a group
 	Applications []string // client_ids
 	Providers    []string // names
@@ -141,7 +142,8 @@ func (c *Comparison) Of(old iam.User) (l Loss) {
 		return l
 	}
 	l.SignIn = !admits(c.after, next, nil)
-	l.Rights = c.rights && losesRights(access.Resolve(c.before.State, old), access.Resolve(c.after.State, next))
+	l.Suspended = l.SignIn && access.StandingOf(c.after, next).Status == access.UserSuspended
+	l.Rights = c.rights && losesRights(access.StandingOf(c.before, old).Rights(), access.Resolve(c.after.State, next))
 	if l.Rights {
 		l.SiteRights = c.sitesWithFewerRights(old, next)
 	}
@@ -327,6 +329,7 @@ func (l Loss) addTo(total *api.AccessLoss) {
 	}
 	countIf(&total.People, l.Any())
 	countIf(&total.SignIn, l.SignIn)
+	countIf(&total.Suspended, l.Suspended)
 	countIf(&total.SignedOut, l.SignedOut)
 	countIf(&total.Rights, l.Rights)
 	countIf(&total.SecondFactor, l.MustSetUpFactor)

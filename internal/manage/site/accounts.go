@@ -73,7 +73,7 @@ func reportAccount(r *store.Reader, u iam.User, restricted []iam.Client, now iam
 		fromCenter = access.Resolve(r, u.WithoutLocalAdditions())
 	}
 	a := iam.ReportedAccount{
-		ID: u.ID, Username: u.Username, Fed: u.Fed, Active: u.Active && !u.Blocked && !u.ExpiredAt(now),
+		ID: u.ID, Username: u.Username, Fed: u.Fed, Active: access.HasAccess(r, u, now),
 		Administrator: administers(r, subject), SecondFactor: access.HasSecondFactor(r, u.ID),
 	}
 	a.FullAdministrator = a.Active && !u.Fed && u.ExpiresAt == 0 && (u.Superuser || slices.Contains(lasting.RoleNames(), iam.RoleAdmin))

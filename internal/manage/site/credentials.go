@@ -16,7 +16,8 @@ import (
 // center has ended.
 func (s *selection) describeCredentials(u iam.User, row *iam.FedUser) {
 	p := s.r.SitePerson(u.ID)
-	row.Active = access.AdmitAtSites(s.r, u, p) == access.Admitted
+	status := access.AdmitAtSites(s.r, u, p)
+	row.Active, row.Suspended = status == access.Admitted, status == access.UserSuspended
 	row.PasswordChangedAt, row.Ends = max(u.PasswordChangedAt, p.PasswordEndedAt), p.Ends
 	if older := p.Ends.OfOlderSites(); older != 0 {
 		row.Ends.AllFactors, row.Factors = row.Factors, max(row.Factors, older)

@@ -61,6 +61,15 @@ func dropNewerClientOptions(part iam.FeedPart) {
 	}
 }
 
+// disableSuspended is for a site whose cluster can't suspend people yet.
+func disableSuspended(part iam.FeedPart) {
+	for _, c := range part.Changes {
+		if c.User != nil {
+			c.User.Suspended = false
+		}
+	}
+}
+
 // storeAsFormat1 is for a site whose cluster does not have command version 5 yet. It treats each row as release 0.3.0 does. The first
 // feed after the upgrade puts all rows again.
 func storeAsFormat1(part iam.FeedPart) {

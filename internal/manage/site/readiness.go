@@ -49,6 +49,8 @@ func (e readiness) obstacle(given iam.User) (reason string, selected bool) {
 	use, hasPasskey := p.UseOf(e.site.ID), e.sharesPasskeys && len(row.Passkeys) > 0
 	provenThere := use.SignedInAt > row.PasswordChangedAt // so they have a password or a passkey of that site
 	switch {
+	case row.Suspended && (u.LeftDirectory || p.LeftDirectory):
+		return api.NotReadyLeftDirectory, true
 	case !row.Active:
 		return cmp.Or(lastingReasons[access.AdmitAtSites(e.r, u, p)], api.NotReadyDisabled), true
 	case row.ExpiresAt != 0 && row.ExpiresAt <= e.now:

@@ -122,6 +122,9 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 		if !state.SinceVersion(f.State, 6, true) {
 			dropNewerClientOptions(part)
 		}
+		if !state.SinceVersion(f.State, iam.SuspensionsSince, true) {
+			disableSuspended(part)
+		}
 		if !upgraded {
 			storeAsFormat1(part)
 		}

@@ -107,7 +107,7 @@ func (e *examination) lastAdministratorExpiry(r *store.Reader) []expiry {
 	var last time.Time
 	for _, u := range administrators(r) {
 		switch {
-		case !u.Active || u.Blocked || u.LeftDirectory || u.ExpiredAt(iam.TimeOf(e.now)):
+		case !access.HasAccess(r, u, iam.TimeOf(e.now)):
 		case u.ExpiresAt == 0:
 			return nil
 		case u.ExpiresAt.Std().After(last):
@@ -139,5 +139,5 @@ func keyOwner(r *store.Reader, k iam.APIKey) (name string, outlastsKey bool) {
 		return k.ClientID, c.Active
 	}
 	u, _ := r.User(k.Owner)
-	return u.Username, u.Active && !u.Blocked && !u.ExpiredAt(k.ExpiresAt)
+	return u.Username, access.HasAccess(r, u, k.ExpiresAt)
 }

@@ -185,6 +185,7 @@ var warningTexts = []text{
 	hashingSlowText, hashingOverloadedText,
 	defaultAccountText,
 	storedWorkloadKeysText,
+	leaversUnconfirmedText,
 	posixRangeFullText,
 	radiusUnknownDeviceText, radiusWrongSecretText, radiusNoAuthenticatorText, radiusCertificateText, radiusAmbiguousText, radiusClientUnusableText,
 	radiusExceptionText, listenerFailedText,

@@ -31,7 +31,7 @@ func (e *examination) checkPeople(r *store.Reader) {
 	var weak []string
 	active, factorIsRequired := 0, true
 	for _, u := range admins {
-		if !u.Active || u.Blocked || u.LeftDirectory || u.ExpiredAt(iam.TimeOf(e.now)) {
+		if !access.HasAccess(r, u, iam.TimeOf(e.now)) {
 			continue
 		}
 		active++

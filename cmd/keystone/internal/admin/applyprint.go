@@ -66,6 +66,7 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 		fmt.Fprintf(out, "At least %s would lose access. The number may be higher, because there were too many people to check.\n", people(loss.People))
 	case loss.People == 0 && len(loss.SiteLosses) > 0:
 		fmt.Fprintln(out, "The change would restrict people's access at remote sites, as follows:")
+	case loss.People == 0 && len(loss.Unchecked) > 0:
 	case loss.People == 0 && (loss.SecondFactor > 0 || loss.AfterGracePeriod != nil):
 	case loss.People == 0 && loss.SignedOut > 0:
 		fmt.Fprint(out, cli.Wording(out, "Nobody would lose access.\n", ""))
@@ -98,6 +99,9 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	}
 	if loss.DevicePasswords > 0 {
 		fmt.Fprintf(out, "    %d of their device passwords would stop working\n", loss.DevicePasswords)
+	}
+	for _, name := range slices.Sorted(maps.Keys(loss.Unchecked)) {
+		fmt.Fprintf(out, "Keystone could not ask the provider \"%s\" who would lose access: %s.\n", printable(name), printable(loss.Unchecked[name]))
 	}
 	if loss.SecondFactor > 0 {
 		fmt.Fprintf(out, "%s would have to set up a second factor to keep their access.\n", people(loss.SecondFactor))

@@ -28,7 +28,7 @@ func providerCommand() *cobra.Command {
 			}
 			return printProvider(cmd, p)
 		}),
-		providerCreateCommand(), withDryRun(providerUpdateCommand()), providerTestCommand(),
+		providerCreateCommand(), withDryRun(providerUpdateCommand()), providerTestCommand(), confirmLeaversCommand(),
 		withDryRun(removal("PROVIDER", "Delete an identity provider; nobody can sign in with it afterwards", "  keystone provider delete google", (*client.Client).DeleteProvider)))
 }
 
@@ -225,5 +225,19 @@ func providerTestCommand() *cobra.Command {
 		})
 	cmd.Flags().String("user", "", "look up this name in the LDAP directory, and show the person's groups, roles and account")
 	cmd.Long = "Checks the addresses and keys of the provider, and whether the provider accepts the client ID and secret. For an LDAP\ndirectory, the command tests each server. It also looks up each group that is mapped to a role. It shows the result of each step, and\nchanges nothing."
+	return cmd
+}
+
+func confirmLeaversCommand() *cobra.Command {
+	cmd := named("confirm-leavers", "PROVIDER", "Confirm that many people have left an LDAP directory at once", "  keystone provider confirm-leavers ldap",
+		func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
+			result, err := c.ConfirmLeavers(ctx, name)
+			if err != nil {
+				return err
+			}
+			return describe(cmd, result, table.Row{"result", result.Message})
+		})
+	cmd.Long = "If unusually many people vanish from a directory at once, Keystone suspects a mistake, and \"keystone doctor\" reports it.\n" +
+		"This command suspends these people. If they are back within 30 days, their API keys and device passwords work again."
 	return cmd
 }

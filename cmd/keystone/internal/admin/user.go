@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -139,11 +140,19 @@ func userState(out io.Writer, u api.User) string {
 	if u.ExpiresAt != nil && !u.ExpiresAt.After(time.Now()) {
 		words[0] = "expired"
 	}
+	if u.NoAccess == string(access.ProviderWithdrawn) || u.NoAccess == string(access.OwnerWithdrawn) {
+		words[0] = "no enabled provider"
+	}
 	if u.LeftDirectory {
 		words[0] = "left the directory"
 	}
 	if !u.IsActive {
 		words[0] = "disabled"
+	}
+	if len(u.SuspendedBy) > 0 && words[0] == "active" {
+		words[0] = "suspended"
+	} else if len(u.SuspendedBy) > 0 {
+		words = append(words, "suspended")
 	}
 	if u.Blocked && words[0] == "active" {
 		words[0] = "blocked"

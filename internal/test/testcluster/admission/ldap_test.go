@@ -42,6 +42,8 @@ rootdn "cn=keystone,dc=example,dc=org"
 rootpw search-Account-9
 directory %[1]s/data
 access to attrs=userPassword by anonymous auth by * none
+access to filter=(description=hidden) by * none
+access to attrs=memberOf by dn.exact="uid=bob,dc=example,dc=org" none by users read
 access to * by users read
 overlay memberof
 overlay ppolicy

@@ -53,6 +53,7 @@ function described(loss: Schemas["AccessLoss"], kind: string): string {
 		...afterGracePeriod(loss.after_grace_period),
 		loss.refused && `Keystone would refuse the change for ${loss.refused} of the selected ${entries[kind] ?? "entries"}, which would stay unchanged`,
 		loss.partial && "More people may be affected, because there were too many to check",
+		...Object.entries(loss.unchecked ?? {}).map(([name, reason]) => `Keystone could not ask the provider ${name} who would lose access: ${reason}`),
 	];
 	return parts.flatMap((part) => (part ? [`${part}.`] : [])).join(" ");
 }

@@ -35,7 +35,7 @@ const readRules = (entered: Entered) => ({
 const readSiteRules = (entered: Entered) => ({ must_change_password: entered.checked("must_change_password") });
 
 // The server makes no link or code for an account that is disabled, blocked or expired.
-export const canSignIn = (user: User) => user.is_active && !user.blocked && !user.left_directory && !(user.expires_at && Date.parse(user.expires_at) <= Date.now());
+export const canSignIn = (user: User) => user.is_active && !user.blocked && !user.left_directory && !user.suspended_by?.length && !(user.expires_at && Date.parse(user.expires_at) <= Date.now());
 
 // Credentials are what somebody proves who they are with.
 export function Credentials({ user }: { user: Editable<User> }) {

@@ -19,7 +19,7 @@ import { type User, isLocked, nameOf } from "./users";
 // UserActions are the two buttons on a person's page. An account that is stopped also has a button that undoes this.
 export function UserActions({ user, close }: { user: User; close: () => void }) {
 	const atSite = Boolean(useSite() || user.fed);
-	const undo = [!user.fed && !user.is_active && allows(user, "enable_user") && enableAction(user), Boolean(user.blocked) && allows(user, "unblock_user") && liftAction(user)];
+	const undo = [!user.fed && (!user.is_active || Boolean(user.suspended_by?.includes("import"))) && allows(user, "enable_user") && enableAction(user), Boolean(user.blocked) && allows(user, "unblock_user") && liftAction(user)];
 	return <Actions actions={undo} menus={[helpSignIn(user), stopAccess(user, atSite, close)]} />;
 }
 

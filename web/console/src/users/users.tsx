@@ -129,6 +129,12 @@ export function State({ user }: { user: User }) {
 	if (!user.is_active) {
 		return <Badge tone="bad">Disabled</Badge>;
 	}
+	if (user.suspended_by?.length) {
+		return <Badge tone="bad">Suspended</Badge>;
+	}
+	if (user.no_access === "provider_withdrawn" || user.no_access === "owner_withdrawn") {
+		return <Badge tone="bad">No enabled provider</Badge>;
+	}
 	if (user.left_directory) {
 		return <Badge tone="bad">Left the directory</Badge>;
 	}

@@ -1,0 +1,26 @@
+package importer
+
+import (
+	"cmp"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// withExportedStanding shows everybody without access as inactive, unless the export carries the reason in another field. suspended says
+// that an importing cluster should keep the person's lasting credentials.
+func withExportedStanding(r *store.Reader, u *iam.User) (_ *iam.User, suspended bool) {
+	rest := *u
+	rest.ExpiresAt, rest.LockedUntil, rest.MustConfirm, rest.OwningDirectory = 0, 0, false, ""
+	status := access.StandingOf(access.Moment{State: r, Version: access.Latest}, rest).Status
+	if status == access.Admitted {
+		return u, false
+	}
+	u = new(*u)
+	u.Active = false
+	if u.Blocked { // which only an administrator lifts
+		u.Hold = cmp.Or(u.Hold, iam.HoldDisabled)
+	}
+	return u, status == access.UserSuspended
+}

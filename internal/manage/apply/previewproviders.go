@@ -1,0 +1,60 @@
+package apply
+
+import (
+	"bytes"
+	"context"
+	"reflect"
+	"time"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/identity/login"
+	"github.com/keystone-auth/keystone/internal/manage/resource"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// directoryPatience bounds how long a preview waits for directories.
+const directoryPatience = 10 * time.Second
+
+// askChangedProviders brings a fork up to date with what its changed providers would say about people. It returns, by name, why
+// providers could not be asked.
+func askChangedProviders(ctx context.Context, before *store.Store, fork *resource.Service) (unchecked map[string]string, err error) {
+	var changed []iam.Provider
+	err = before.View(func(was *store.Reader) error {
+		return fork.State.Read(func(is *store.Reader) error {
+			for _, p := range is.Providers() {
+				if old, _ := was.Provider(p.ID); !p.Disabled && len(was.LinksTo(p.ID, 1)) > 0 && mayAnswerDifferently(old, p) {
+					changed = append(changed, p)
+				}
+			}
+			return nil
+		})
+	})
+	if err != nil || len(changed) == 0 {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, directoryPatience)
+	defer cancel()
+	unchecked = map[string]string{}
+	for _, p := range changed {
+		if p.Kind != iam.ProviderLDAP {
+			unchecked[p.Name] = "it describes people only when they sign in"
+			continue
+		}
+		switch problem := login.RehearseDirectory(ctx, fork.State, fork.Federation, p); {
+		case problem == nil:
+		case ctx.Err() != nil:
+			unchecked[p.Name] = "it did not answer for everybody within " + directoryPatience.String()
+		default:
+			unchecked[p.Name] = problem.Error()
+		}
+	}
+	return unchecked, nil
+}
+
+// mayAnswerDifferently tells whether a change affects whom a provider admits, or which groups it gives.
+func mayAnswerDifferently(old, p iam.Provider) bool {
+	otherAccount := old.Issuer != p.Issuer || old.ClientID != p.ClientID || !bytes.Equal(old.Secret, p.Secret)
+	otherGroups := old.SyncGroups != p.SyncGroups || old.GroupsClaim != p.GroupsClaim
+	return otherAccount || otherGroups || !reflect.DeepEqual(old.Directory, p.Directory) || access.AdmitsFewerOrganizations(old, p)
+}

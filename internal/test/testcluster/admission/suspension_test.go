@@ -1,0 +1,173 @@
+package admission_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
+)
+
+// staff is people of a real directory. Each has a device password for an application that needs a role from the directory.
+type staff struct {
+	*visitor  // the first of them
+	directory *directoryServer
+	people    []*visitor
+	binds     []func() bool
+}
+
+func newStaff(t *testing.T, size int, checkEvery time.Duration) *staff {
+	s := &staff{directory: startDirectory(t)}
+	e := newEntrance(t, testcluster.WithProtocols, func(c *node.Config) { c.Outbound.Roots, c.DirectoryEvery = s.directory.roots, checkEvery })
+	addDirectory(t, e.Cluster, s.directory.secure)
+	for range size {
+		v := e.newVisitor(t, wayIn{app: true, register: func(app *api.CreateClientRequest) {
+			registerForLDAP(app)
+			app.AllowedRoles = api.To([]string{"editor"})
+		}})
+		s.directory.join(v)
+		s.people, s.binds = append(s.people, v), append(s.binds, v.bindWithDevicePassword())
+	}
+	s.visitor = s.people[0]
+	// Access rules don't apply to the directory's root account.
+	s.configure(api.ProviderSettings{ClientID: api.To("uid=bob,dc=example,dc=org"), ClientSecret: api.To("directory-Password-1")})
+	return s
+}
+
+func (s *staff) configure(settings api.ProviderSettings) {
+	s.must(s.operator.PatchProvider(s.t.Context(), "ldap", settings))
+	s.catchUp()
+}
+
+func (s *staff) hide(dn string, hidden bool) {
+	change := ldap.NewModifyRequest(dn, nil)
+	change.Replace("description", []string{map[bool]string{true: "hidden", false: "shown"}[hidden]})
+	s.directory.change(s.t, func(conn *ldap.Conn) error { return conn.Modify(change) })
+}
+
+func (s *staff) filterOut(typo bool) {
+	s.configure(api.ProviderSettings{UserFilter: api.To(map[bool]string{true: "(objectClass=persn)", false: "(objectClass=person)"}[typo])})
+}
+
+func (s *staff) wantBinds(when string, want ...bool) {
+	s.t.Helper()
+	s.catchUp()
+	for i, bind := range s.binds {
+		if got := bind(); got != want[i] {
+			s.t.Errorf("%s: the device password of person %d works: %t", when, i, got)
+		}
+	}
+}
+
+func (s *staff) awaitBrake(missing int) {
+	s.t.Helper()
+	testwait.Poll(s.t, "the brake", func() error {
+		p, err := s.operator.Provider(s.t.Context(), "ldap")
+		s.must(p, err)
+		report, err := s.operator.Doctor(s.t.Context())
+		s.must(report, err)
+		critical := slices.ContainsFunc(report.Findings, func(f api.Finding) bool { return f.Code == "directory_people_missing" && f.Severity == "critical" })
+		if p.UnconfirmedLeavers != missing || critical != (missing > 0) {
+			return fmt.Errorf("%d people are missing, critical: %t", p.UnconfirmedLeavers, critical)
+		}
+		return nil
+	})
+}
+
+func isSuspended(u iam.User, _ iam.Link) bool   { return u.Suspended() }
+func isInDirectory(u iam.User, l iam.Link) bool { return !u.LeftDirectory && l.Answered != 0 }
+
+func TestDirectoryMistakesAreUndone(t *testing.T) {
+	testcluster.InParallel(t)
+	s := newStaff(t, 1, 200*time.Millisecond)
+	key, err := s.operator.CreateAPIKey(t.Context(), client.KeyOwner{User: s.name}, api.APIKeyRequest{Name: "script", Scopes: []string{"profile"}})
+	s.must(key, err)
+	for name, mistake := range map[string]func(bool){
+		"a typo in the filter": s.filterOut,
+		"a hidden entry":       func(made bool) { s.hide(s.dn(), made) },
+		"a hidden base":        func(made bool) { s.hide("dc=example,dc=org", made) },
+		"hidden groups":        func(made bool) { s.hide("cn=Editors,dc=example,dc=org", made) },
+	} {
+		t.Log(name)
+		mistake(true)
+		s.awaitRound(isSuspended)
+		s.wantBinds(name, false)
+		workedMeanwhile := testcluster.IsActive(t, s.Cluster, key.Key)
+		mistake(false)
+		s.awaitRound(isInDirectory)
+		s.wantBinds(name+", corrected", true)
+		if works := testcluster.IsActive(t, s.Cluster, key.Key); workedMeanwhile || !works {
+			t.Errorf("%s: the API key worked meanwhile: %t, and afterwards: %t", name, workedMeanwhile, works)
+		}
+	}
+	s.hide(s.dn(), true)
+	s.awaitRound(isSuspended)
+	s.directory.set(s.visitor, "userPassword", nextPassword)
+	s.hide(s.dn(), false)
+	s.awaitRound(isInDirectory)
+	s.wantBinds("after a new password", false)
+}
+
+func TestDirectoryBrake(t *testing.T) {
+	testcluster.InParallel(t)
+	s := newStaff(t, 5, 200*time.Millisecond)
+	s.people[1].awaitRound(isInDirectory)
+	s.filterOut(true)
+	s.awaitBrake(5)
+	s.directory.set(s.people[0], "pwdAccountLockedTime", "000001010000Z")
+	s.directory.set(s.people[1], "userPassword", nextPassword)
+	s.awaitBrake(4)
+	s.wantBinds("at the brake", false, false, true, true, true)
+	s.filterOut(false)
+	s.awaitBrake(0)
+	if _, err := s.operator.ConfirmLeavers(t.Context(), "ldap"); err == nil {
+		t.Error("departures can be confirmed in advance")
+	}
+
+	s.filterOut(true)
+	s.awaitBrake(4)
+	s.must(s.operator.ConfirmLeavers(t.Context(), "ldap"))
+	s.awaitBrake(0)
+	s.wantBinds("confirmed", false, false, false, false, false)
+	s.filterOut(false)
+	for _, v := range s.people[1:] {
+		v.awaitRound(isInDirectory)
+	}
+	s.wantBinds("corrected", false, false, true, true, true)
+}
+
+func TestDirectoryIsAskedBetweenRounds(t *testing.T) {
+	testcluster.InParallel(t)
+	s := newStaff(t, 4, time.Hour)
+	preview := func(field string, value any) api.AccessLoss {
+		loss, err := s.operator.PreviewAccess(t.Context(), api.AccessPreviewRequest{Kind: "provider", Name: "ldap", Change: map[string]any{field: value}})
+		s.must(loss, err)
+		return loss
+	}
+	if loss := preview("user_filter", "(objectClass=persn)"); loss.Suspended != 4 || loss.DevicePasswords != 4 {
+		t.Errorf("the preview of a typo: %+v", loss)
+	}
+	if loss := preview("group_roles", []string{"editor=cn=Edtors,dc=example,dc=org"}); loss.Rights != 4 {
+		t.Errorf("the preview of a wrong group: %+v", loss)
+	}
+	if loss := preview("user_filter", "(objectClass=person)"); loss.People+len(loss.Unchecked) != 0 {
+		t.Errorf("the preview of a right filter: %+v", loss)
+	}
+	for _, v := range s.people {
+		s.hide(v.dn(), true)
+	}
+	s.wantBinds("with all entries hidden", true, true, true, true)
+	s.awaitBrake(4)
+	s.directory.stop()
+	if loss := preview("user_filter", "(objectClass=person)"); loss.Unchecked["ldap"] == "" {
+		t.Errorf("the preview without a directory: %+v", loss)
+	}
+}
