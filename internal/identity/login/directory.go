@@ -92,7 +92,7 @@ func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, kno
 		return iam.User{}, fsm.Proof{}, err
 	}
 	link := iam.Link{User: theirs.ID, Provider: v.provider.ID, Subject: v.found.Subject}
-	if s.losesAllGroups(link, v.found) && s.hidesGroups(ctx, v.provider) {
+	if s.losesAllGroups(link, v.found) && (s.hidesGroups(ctx, v.provider) || !s.isStillInNoGroup(ctx, v.provider, v.found)) {
 		return iam.User{}, fsm.Proof{}, errDirectoryUnavailable()
 	}
 	if theirs, _, err = s.recordAnswer(ctx, &fsm.FollowDirectory{Link: link, AskedAfter: v.askedAfter}, v.found, a.Password); err != nil {

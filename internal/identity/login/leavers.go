@@ -144,7 +144,8 @@ func (s *Service) askStandings(ctx context.Context, accounts ...access.AccountOw
 	}
 	hidesGroups := sync.OnceValue(func() bool { return s.hidesGroups(ctx, accounts[0].Provider) })
 	for _, account := range accounts {
-		if found := standings[account.Link.Subject].Found; s.losesAllGroups(account.Link, found) && hidesGroups() {
+		found := standings[account.Link.Subject].Found
+		if s.losesAllGroups(account.Link, found) && (hidesGroups() || !s.isStillInNoGroup(ctx, account.Provider, found)) {
 			standings[account.Link.Subject] = federation.Standing{Found: found}
 		}
 	}

@@ -53,6 +53,12 @@ func (s *Service) hidesGroups(ctx context.Context, p iam.Provider) bool {
 	return !shows
 }
 
+// isStillInNoGroup asks again after hidesGroups, because the groups may have become readable just before that.
+func (s *Service) isStillInNoGroup(ctx context.Context, p iam.Provider, found federation.Found) bool {
+	again, err := s.Federation.Standings(ctx, p, []string{found.Subject})
+	return err == nil && again[found.Subject].InNoGroup
+}
+
 // headCount is about the people of one directory who had not left before.
 type headCount struct {
 	people   int
