@@ -17,7 +17,7 @@ var routeEffects = map[iam.Effect][]string{
 	},
 	iam.Takes: {
 		"POST /cluster/epoch", "DELETE /cluster/nodes/{id}", "POST /cluster/key-replacement", "DELETE /keys/{id}",
-		"DELETE /providers/{id}", "DELETE /roles/{id}", "DELETE /scopes/{id}", "DELETE /webhooks/{id}",
+		"POST /providers/{id}/confirm-leavers", "DELETE /providers/{id}", "DELETE /roles/{id}", "DELETE /scopes/{id}", "DELETE /webhooks/{id}",
 		"POST /sites/{id}/accounts/disable", "POST /sites/{id}/retire", "POST /sites/{id}/last-feed",
 	},
 	iam.Neutral: {
