@@ -17,6 +17,7 @@ trap 'git checkout -q "$list"; rm -f "$logs"' EXIT
 echo "$version $(git rev-parse HEAD)" >>"$list"
 # The tests left out repeat the logs of others, or apply none of their own.
 go test -tags hashicorpmetrics ./fsm -skip 'TestReplicasAgree|TestNoCommandIsUnbounded|FullDisk|Fuzz' -record "$logs"
+go test -tags hashicorpmetrics ./fsm -run "TestRecordedLogs/$version" # fails if no test had a command accepted
 REQUIRE_TOOLS=1 go test -tags hashicorpmetrics ./internal/test/compat -run TestEveryReleaseIsRecorded -record
 trap - EXIT
 echo "Recorded $version. Commit these files:"
