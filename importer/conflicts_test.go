@@ -131,6 +131,8 @@ func TestName(t *testing.T) {
 	for text, want := range map[string]bool{
 		"postgres://u:secret@h/d": true, "postgres://u@h/d": false, "postgres:///d?password=x": true,
 		"host=h password=x": true, "host=h dbname=d": false,
+		"Host=h;Password=x": true, "Server=h; Pwd = x": true, "host=h sslpassword=x": true, "host=h dbname=passwords": false,
+		"jdbc:postgresql://h/d?PWD=x": true, "jdbc:postgresql://u:x@h/d": true, "'postgres://u:a?b#%@h/d'": true, "postgres://h:5432/d?user=u@h": false,
 	} {
 		if importer.HasPassword(text) != want {
 			t.Errorf("%s", text)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,6 +55,23 @@ type location struct {
 func CheckURL(address string) error {
 	_, err := locate(address)
 	return err
+}
+
+// parameterName finds the names in a URL's query, in a list with semicolons, and in libpq's own form.
+var parameterName = regexp.MustCompile(`([\w -]+)\s*=`)
+
+// HasPassword tells whether there is a password in the URL or connection string of a database, even if the rest can't be read.
+func HasPassword(address string) bool {
+	if _, rest, isURL := strings.Cut(address, "://"); isURL {
+		head, _ := splitQuery(rest)
+		if at := strings.LastIndexByte(head, '@'); at >= 0 && strings.Contains(head[:at], ":") {
+			return true
+		}
+	}
+	return slices.ContainsFunc(parameterName.FindAllStringSubmatch(unescaped(address), -1), func(match []string) bool {
+		name := plainName(match[1]) // in libpq's form, it begins with the previous value
+		return strings.HasSuffix(name, "password") || strings.HasSuffix(name, "pwd")
+	})
 }
 
 // locate reads how an application names its PostgreSQL database: the URLs of libpq, SQLAlchemy, Django, Rails, Laravel, Prisma

@@ -13,7 +13,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -37,11 +36,13 @@ type Source struct {
 	tables    map[*tableSpec]*table // that are read
 	counts    map[*tableSpec]int64  // their rows
 
-	audited      auditedFactors
-	factorOwners []*table // that list users with a second factor which is not imported
-	beside       []*table // that an export has beside those, see rowKind
-	detailed     bool     // an export wrote all fields of users, roles and clients, so that a missing one is not set
-	exportTables string   // see listExportTables
+	audited       auditedFactors
+	unaudited     *table   // the users of audited.unaudited
+	strictFactors bool     // they need a setup code
+	factorOwners  []*table // that list users with a second factor which is not imported
+	beside        []*table // that an export has beside those, see rowKind
+	detailed      bool     // an export wrote all fields of users, roles and clients, so that a missing one is not set
+	exportTables  string   // see listExportTables
 }
 
 // sourceTimeout bounds how long the source may take to answer at first, unless its URL says another time.
@@ -90,15 +91,6 @@ func inspect(ctx context.Context, address string, m Mapping, then func(*Source, 
 		return nil, s.explain(ctx, err)
 	}
 	return s, nil
-}
-
-// HasPassword tells whether there is a password in the URL or connection string of a database.
-func HasPassword(address string) bool {
-	if u, err := url.Parse(address); err == nil && u.Scheme != "" {
-		_, has := u.User.Password()
-		return has || u.Query().Has("password")
-	}
-	return strings.Contains(address, "password")
 }
 
 // Where names the database, without the password.
