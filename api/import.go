@@ -46,10 +46,19 @@ type ImportRequest struct {
 	// earlier, the user loses the access that the row takes away, such as a role or the old password, and gains none.
 	RefusedUsers []ImportUser `json:"refused_users,omitempty"`
 	// The IDs of users whose rows are so damaged that you can't tell what access they have. If this import created such a user, Keystone
-	// disables the user until you send a valid row.
+	// suspends the user until you send a valid row.
 	BlockedUsers []string `json:"blocked_users,omitempty"`
-	// The same as `blocked_users`, for clients.
+	// The same as `blocked_users`, for clients, which are disabled.
 	BlockedClients []string `json:"blocked_clients,omitempty"`
+	// How many users the import may suspend because of unreadable rows. With 0, the limit is 10% of up to 1,000 imported users, 5% of more
+	// than 2,000, and at least 3. If a batch exceeds the limit, Keystone suspends none of its users, and counts them in `at_brake`.
+	MostSuspended int `json:"most_suspended,omitempty"`
+
+	// Set to true if the source may have forgotten who has a second factor. Users whom you sent with `has_second_factor` earlier then
+	// still count as having one.
+	KeepFactorOwners bool `json:"keep_factor_owners,omitempty"`
+	// Changes the field `strict_factors` of the import's progress.
+	StrictFactors *bool `json:"strict_factors,omitzero"`
 }
 
 // ImportScope is a scope to import into Keystone.
@@ -110,6 +119,9 @@ type ImportUser struct {
 	Memberships []ImportMembership `json:"memberships,omitzero"`
 	// The user's SSH public keys in the other system. The import does not remove keys that were added in Keystone.
 	SSHKeys []ImportSSHKey `json:"ssh_keys,omitempty"`
+	// The fields whose values you could not read, and have replaced with values that keep the user out: "is_active", "locked_until" or
+	// "expires_at". A user whom this import created earlier is suspended instead, and the row counts as refused.
+	UnreadableFields []string `json:"unreadable_fields,omitempty"`
 	UserDetails
 	Posix
 }
@@ -211,8 +223,22 @@ type ImportResponse struct {
 	Unchanged int    `json:"unchanged"`
 	Deleted   int    `json:"deleted"`
 	Refused   int    `json:"refused"`
+	RefusalEffects
 	// One note for each row that Keystone refused, or had to adjust during the import.
 	Notes []ImportNote `json:"notes,omitempty"`
+}
+
+// RefusalEffects counts what refused rows have done to the accounts that were imported earlier.
+type RefusalEffects struct {
+	Restricted int `json:"restricted,omitzero"` // How many refused rows took something away, such as a role or a password.
+	Suspended  int `json:"suspended,omitzero"`  // How many users were suspended, because their rows can't be read.
+	// How many users with unreadable rows still have access, because suspending them would exceed `most_suspended`.
+	AtBrake int `json:"at_brake,omitzero"`
+}
+
+// Plus returns the sum of both counts.
+func (e RefusalEffects) Plus(other RefusalEffects) RefusalEffects {
+	return RefusalEffects{Restricted: e.Restricted + other.Restricted, Suspended: e.Suspended + other.Suspended, AtBrake: e.AtBrake + other.AtBrake}
 }
 
 // ImportNote is the result of importing one row.
@@ -239,6 +265,10 @@ type ImportState struct {
 	Refused   int64     `json:"refused"`
 	StartedAt time.Time `json:"started_at"`
 	UpdatedAt time.Time `json:"updated_at"`
+	// How many users with unreadable rows still have access, because they are too many to suspend without a decision. The count stops at 1,000.
+	AtBrake int `json:"at_brake,omitzero"`
+	// Whether `keystone import` requires a setup code of users about whose second factors an old export can't tell. A reset keeps this choice.
+	StrictFactors bool `json:"strict_factors,omitzero"`
 }
 
 // Imports are all imports, sorted by name.

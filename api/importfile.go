@@ -60,6 +60,9 @@ type ImportFileRequest struct {
 	// Set to true to mark every email address in the file as verified, whatever the file says. Use this option if these are work addresses
 	// that your organization gave to its people.
 	VerifyAddresses bool `json:"verify_addresses,omitempty"`
+	// How many people the import may suspend because their rows can't be read. With 0, the limit is 10% of up to 1,000 imported people, 5% of
+	// more than 2,000, and at least 3.
+	MostSuspended int `json:"most_suspended,omitempty"`
 }
 
 // ImportFileReport is a summary of a file's contents, with the result of importing or previewing the file.
@@ -103,6 +106,7 @@ type ImportCounts struct {
 	Updated   int    `json:"updated"`
 	Unchanged int    `json:"unchanged"`
 	Refused   int    `json:"refused"`
+	RefusalEffects
 }
 
 // ImportPerson is one person from an imported file, with the values that Keystone read.

@@ -24,6 +24,9 @@ func (b *importing) sameAccess(row ImportedUser, rec iam.Imported) bool {
 	if !b.m.Has(ruleImportsFollowAccess) {
 		return true
 	}
+	if rec.Suspended != row.Suspended || (b.m.Has(ruleFactorOwnersAreRecorded) && rec.LeftFactor != row.LeavesFactor) {
+		return false
+	}
 	role := b.roleForImported()
 	return rec.LockedUntil == row.User.LockedUntil && rec.NoPassword == row.hasNoPassword() && rec.AwaitsFactor == row.User.AwaitsFactor &&
 		!rec.Unreadable && !b.offboards(row) && (role.IsZero() || role == rec.DefaultRole)
@@ -58,6 +61,9 @@ func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, p 
 	}
 	if row.LeavesFactor && u.AwaitsFactor && !old.AwaitsFactor {
 		b.note(fieldApps, "the user's second factor was not imported. To let the user set one up, run keystone user setup-code USER")
+	}
+	if b.m.Has(ruleFactorOwnersAreRecorded) && !b.takesRest {
+		rec.LeftFactor = row.LeavesFactor
 	}
 	rec.NoPassword, rec.AwaitsFactor = row.hasNoPassword(), row.User.AwaitsFactor
 	if role := b.roleForImported(); !role.IsZero() && (role != rec.DefaultRole || p.changed(rec.Marks, userRoles)) {
@@ -156,7 +162,8 @@ func (b *importing) endWithdrawnAccess(old, u iam.User, row ImportedUser, was ia
 		dropTickets(b.tx, u.ID)
 		b.endCredentialsMadeBy(iam.ImportUser, u.ID)
 	}
-	switch passwordRemoved := u.PasswordHash == iam.UnusableHash && !iam.Unusable(old.PasswordHash); {
+	hadPassword := !iam.Unusable(old.PasswordHash) || (old.PasswordHash == iam.WithheldHash && b.m.Has(ruleRefusedRowsOnlyNarrow))
+	switch passwordRemoved := u.PasswordHash == iam.UnusableHash && hadPassword; {
 	case offboards:
 		signOut(b.m, access.SignedOut, "user.offboarded")
 		endLeaversCredentials(b.tx, b.m, u.ID)

@@ -38,7 +38,11 @@ type ImportBatch struct {
 	FormerPosix []iam.FormerPosix `cbor:"600,keyasint,omitempty"`
 	// Blocked are users and clients whose rows are too damaged to tell what access they have.
 	Blocked []BlockedAccount `cbor:"960,keyasint,omitempty"`
+	// StrictFactors changes iam.Import.StrictFactors.
+	StrictFactors *bool `cbor:"1270,keyasint,omitempty"`
 
+	// MostSuspended is the limit for ApplyBrake. 0 means iam.MostVanished.
+	MostSuspended int `cbor:"-"`
 	// Rehearsal marks a dry run, which skips the cursor check.
 	Rehearsal bool `cbor:"-"`
 }
@@ -78,6 +82,8 @@ type ImportedUser struct {
 	LeavesFactor bool `cbor:"833,keyasint,omitempty"`
 	// Refused says that the proposer has refused the row, and counted it. The row only takes access away.
 	Refused bool `cbor:"970,keyasint,omitempty"`
+	// Suspended says that the source has suspended the user.
+	Suspended bool `cbor:"1270,keyasint,omitempty"`
 }
 
 // ImportedClient is a client of another system, of which the scopes are known by their names. The hash
@@ -107,6 +113,11 @@ type ImportOutcome struct {
 	Notes     []ImportNote `cbor:"6,keyasint,omitempty"`
 	// Revoked says that something was taken away from somebody who may hold a token for it.
 	Revoked bool `cbor:"7,keyasint,omitempty"`
+
+	// These count the refused rows that took something away, that suspended their user, and that the brake kept from doing so.
+	Restricted int `cbor:"1270,keyasint,omitempty"`
+	Suspended  int `cbor:"1271,keyasint,omitempty"`
+	AtBrake    int `cbor:"1272,keyasint,omitempty"`
 }
 
 // ImportNote explains why a row was refused, or how it was altered.
@@ -127,6 +138,9 @@ func (*ImportBatch) Kind() Kind { return kindImportBatch }
 func (*ImportBatch) Revokes() bool { return false }
 
 func (c *ImportBatch) needsVersion() uint64 {
+	if c.StrictFactors != nil || c.hasSuspensions() {
+		return iam.SuspensionsSince
+	}
 	if len(c.Blocked) > 0 || slices.ContainsFunc(c.Users, func(u ImportedUser) bool {
 		return u.Refused || u.User.AwaitsFactor || u.LeavesFactor || u.OffboardedAt != 0
 	}) {
@@ -210,6 +224,10 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 	state.Unchanged += int64(b.out.Unchanged)
 	state.Deleted += int64(b.out.Deleted)
 	state.Refused += int64(b.out.Refused + c.Refused)
+	b.recordBrake(&state)
+	if c.StrictFactors != nil {
+		state.StrictFactors = *c.StrictFactors
+	}
 	tx.PutImport(state)
 	return b.out, nil
 }
@@ -259,7 +277,7 @@ func (b *importing) take() error {
 		return err
 	}
 	for _, account := range b.batch.Blocked {
-		b.disableBlocked(account)
+		b.takeBlocked(account)
 	}
 	for _, s := range b.batch.Sessions {
 		b.session(s)
@@ -417,10 +435,15 @@ func (c *ForgetImport) event() Event { return Event{"import.forgotten", c.Source
 // Validate implements Command.
 func (c *ForgetImport) Validate() error { return checkSource(c.Source) }
 
-func (c *ForgetImport) apply(tx *store.Tx, _ Meta) (any, error) {
-	if _, known := tx.Import(c.Source); !known {
+func (c *ForgetImport) apply(tx *store.Tx, m Meta) (any, error) {
+	state, known := tx.Import(c.Source)
+	if !known {
 		return nil, iam.Errorf(iam.NotFound, "There is no import of this name.")
 	}
-	tx.DeleteImport(c.Source)
+	if state.StrictFactors {
+		tx.PutImport(iam.Import{Source: c.Source, StartedAt: m.At, UpdatedAt: m.At, StrictFactors: true})
+	} else {
+		tx.DeleteImport(c.Source)
+	}
 	return nil, nil
 }

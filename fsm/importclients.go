@@ -156,6 +156,12 @@ func (b *importing) role(row ImportedRole) {
 	}
 	n.CreatedAt, n.UpdatedAt = b.times(r.CreatedAt, r.UpdatedAt, here.CreatedAt, here.UpdatedAt)
 	n.Scopes = b.scopesOf(row, here, exists, rec, p)
+	if b.narrows() {
+		wanted := n
+		n = narrowedRole(here, wanted)
+		marks = roleDetails.marksAfterRefusal(&here, &wanted, &n, rec.Details, marks)
+		p.marks = withMarksOf(p.marks, rec.Marks, partText)
+	}
 	rec = adopt(rec, iam.ImportRole, r.ID, here.ID, known, exists)
 	outcome := outcomeOf(exists, bytes.Equal(store.Encode(&here), store.Encode(&n)))
 	if outcome != iam.ImportUnchanged {
@@ -272,6 +278,9 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	b.dropLeakedSecrets(old, &c)
 	if c.SecretHash != row.Client.SecretHash || !bytes.Equal(c.SecretDigest, row.Client.SecretDigest) {
 		copyPreviousSecret(&c, &old) // the secret was replaced here: none of the source's may come back
+	}
+	if b.narrows() {
+		marks = withholdFromClient(&c, old, p, marks, rec)
 	}
 	if c.ClientID != old.ClientID && b.clientIDTaken(c) {
 		if !last {

@@ -87,7 +87,15 @@ func (b *importing) group(row ImportedGroup) {
 	if b.takesRest {
 		g.Roles, g.Parents = p.withoutAdditions(groupRolesPart, g.Roles, here.Roles), p.withoutAdditions(groupParentsPart, g.Parents, here.Parents)
 	}
+	earlierDetails := rec.Details
 	b.takeProtection(&g, theirs, &rec)
+	if b.narrows() {
+		wanted := g
+		g = narrowedGroup(here, wanted)
+		rec.Details = groupDetails.marksAfterRefusal(&here, &wanted, &g, earlierDetails, rec.Details)
+		p.marks = withMarksOf(p.marks, rec.Marks, groupTextPart)
+		row.Posix = iam.PosixChoice{}
+	}
 	outcome := outcomeOf(exists, bytes.Equal(store.Encode(&here), store.Encode(&g)))
 	if outcome != iam.ImportUnchanged {
 		g.Version = b.m.Index
@@ -103,7 +111,11 @@ func (b *importing) group(row ImportedGroup) {
 		}
 		b.out.Revoked = b.out.Revoked || exists
 	}
+	marks := rec.Details
 	rec = adopt(rec, iam.ImportGroup, theirs.ID, here.ID, known, exists)
+	if b.m.Has(ruleFirstManagersAreMarked) {
+		rec.Details = marks
+	}
 	rec.Marks = p.marks
 	b.remember(rec)
 	b.done(iam.ImportGroup, theirs.ID, b.takePosix(posixOwnerOfGroup(g), row.Posix, outcome))

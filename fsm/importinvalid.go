@@ -12,6 +12,8 @@ type BlockedAccount struct {
 	ImportedKey
 	// Disabled says that the row does show a disabled account. A later row without a status then leaves a user disabled.
 	Disabled bool `cbor:"971,keyasint,omitempty"`
+	// AtBrake says that the user is one of too many to suspend; see ApplyBrake.
+	AtBrake bool `cbor:"1270,keyasint,omitempty"`
 }
 
 // RefuseInvalid is DropInvalid, but lets the invalid rows of accounts that this source has imported take access away. Such a user
@@ -47,11 +49,16 @@ func (c *ImportBatch) RefuseInvalid(r *store.Reader) []ImportNote {
 		if checkImportedUser(row) == nil && len(store.Encode(&row)) <= partBytes {
 			c.Users = append(c.Users, row)
 		} else {
-			c.Blocked = append(c.Blocked, BlockedAccount{key, !row.User.Active})
+			c.Blocked = append(c.Blocked, BlockedAccount{ImportedKey: key, Disabled: !row.User.Active})
+		}
+	}
+	for i := range c.Users {
+		if c.Users[i].Refused { // a row that is readable in part is both refused and blocked
+			delete(settled, ImportedKey{iam.ImportUser, c.Users[i].User.ID})
 		}
 	}
 	for i := range clients {
-		blocked = append(blocked, BlockedAccount{ImportedKey{iam.ImportClient, clients[i].Client.ID}, !clients[i].Client.Active})
+		blocked = append(blocked, BlockedAccount{ImportedKey: ImportedKey{iam.ImportClient, clients[i].Client.ID}, Disabled: !clients[i].Client.Active})
 	}
 	for _, account := range blocked {
 		if restricts(account.ImportedKey) {

@@ -59,7 +59,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	row.User.AwaitsFactor = row.User.AwaitsFactor || (row.LeavesFactor && !b.keepsImportedFactor(row, rec))
 	row.User.Groups = groupStandIns(row.Groups)
 	marks := userDetails.marks(b.m, &row.User)
-	if b.takesRest {
+	if b.takesRest && !b.narrows() {
 		p.marks, marks = withMarksOf(p.marks, rec.Marks, b.withheldUserParts(row.User, old)...), withMarksOf(marks, rec.Details, withheldUserDetails(row.User, old)...)
 	}
 	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
@@ -93,8 +93,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	settleUser(b.tx, b.m, old, &u)
 	b.followAccess(&u, old, row, p, &rec)
 	if b.takesRest {
-		withholdMemberships(&u, old, p, marks, &rec)
-		rememberVerifiedAddress(u, old, p, rec)
+		marks = b.withholdFromUser(&u, old, row, p, marks, &rec)
 	}
 	if other, taken := b.tx.UserByDirectoryName(u.DirectoryName); taken && other.ID != id {
 		return refuseByRule(iam.RuleTaken, "directory_name", "belongs to another user")
@@ -110,6 +109,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 		return refuse("is_active", b.m.wording("this is the last active administrator here: appoint another one first",
 			"the row would leave Keystone without a permanent administrator. First create another administrator whose account does not expire"))
 	}
+	b.followSuspension(&u, row, &rec)
 	outcome := b.putUser(old, u, exists)
 	b.endWithdrawnAccess(old, u, row, was)
 	outcome = b.takeBelongings(u, row, &rec, outcome)

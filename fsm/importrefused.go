@@ -31,6 +31,9 @@ func (b *importing) takeRestOfRow(kind iam.ImportKind, id iam.ID, take func()) {
 	b.takesRest = true
 	take()
 	counted.Revoked = b.out.Revoked
+	if b.narrows() {
+		counted.Restricted += b.out.Updated - counted.Updated
+	}
 	b.out, b.takesRest = counted, false
 }
 
@@ -59,7 +62,7 @@ func (p *columnGroups) withoutAdditions(part int, wanted, had []iam.ID) (kept []
 	return kept
 }
 
-// withheldUserParts lists the parts of a refused user that are not applied. A free email address is applied, or the old mailbox could
+// withheldUserParts lists the parts of a refused user that command version 6 does not apply. A free email address is applied, or the old mailbox could
 // still reset the password.
 func (b *importing) withheldUserParts(u, old iam.User) []int {
 	parts := []int{userName}
@@ -178,6 +181,9 @@ func (b *importing) takeRestOfUser(row ImportedUser) {
 	old, _ := b.tx.User(row.User.ID)
 	row.LeavesFactor = row.LeavesFactor || b.takesCredential(row)
 	row.Factors = slices.DeleteFunc(slices.Clone(row.Factors), b.isOthersCredential)
+	if b.m.Has(ruleRefusedRowsOnlyNarrow) && b.offboards(row) {
+		rec = withoutCredentials(rec)
+	}
 	row = withoutNewCredentials(row, old, rec)
 	row.Posix, row.User.Superuser = iam.PosixChoice{}, row.User.Superuser && old.Superuser
 	row.User.LockedUntil, row.User.AwaitsFactor = max(row.User.LockedUntil, rec.LockedUntil), row.User.AwaitsFactor || rec.AwaitsFactor

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -24,7 +25,7 @@ func TestRefusedUserLosesAccess(t *testing.T) {
 		"lock-down":       {with(cat, func(u *iam.User) { u.Active, u.Hold = false, iam.HoldLockedDown }), func(u iam.User) bool { return u.Hold == iam.HoldLockedDown }},
 		"expiry":          {with(cat, func(u *iam.User) { u.ExpiresAt = epoch }), func(u iam.User) bool { return u.ExpiresAt == epoch }},
 		"required factor": {with(cat, func(u *iam.User) { u.AwaitsFactor = true }), func(u iam.User) bool { return u.AwaitsFactor }},
-		"new password":    {theirs(3, "cat", "h2"), func(u iam.User) bool { return u.PasswordHash == "h2" }},
+		"new password":    {theirs(3, "cat", "h2"), func(u iam.User) bool { return u.PasswordHash == iam.WithheldHash }},
 		"no password":     {theirs(3, "cat", iam.UnusableHash), func(u iam.User) bool { return u.PasswordHash == iam.UnusableHash }},
 	} {
 		for field, conflict := range conflicts {
@@ -36,7 +37,11 @@ func TestRefusedUserLosesAccess(t *testing.T) {
 				}
 			}
 			s.view(func(r *store.Reader) {
-				if u, _ := r.User(cat.User.ID); !c.holds(u) || u.Username != "cat" || u.Email != cat.User.Email || u.DirectoryName != "" {
+				address := cat.User.Email
+				if field == "email" {
+					address = ""
+				}
+				if u, _ := r.User(cat.User.ID); !c.holds(u) || u.Username != "cat" || u.Email != address || u.DirectoryName != "" {
 					t.Errorf("%s, %s: %+v", name, field, u)
 				}
 			})
@@ -81,7 +86,7 @@ func TestRefusedUserLosesTheOldMailbox(t *testing.T) {
 	s := importInto(m)
 	s.bring(people(cat, theirs(4, "dan", "h")))
 	s.bring(people(with(cat, func(u *iam.User) { u.Username, u.Email = "dan", "new@example.org" })))
-	if u := m.userOf(cat.User.ID); u.Username != "cat" || u.Email != "new@example.org" {
+	if u := m.userOf(cat.User.ID); u.Username != "cat" || u.Email != "" {
 		t.Errorf("%+v", u)
 	}
 }
@@ -201,14 +206,14 @@ func TestRefusedRowTakesAccessAndGivesNone(t *testing.T) {
 	}
 }
 
-func TestDamagedRowsDisableTheirAccounts(t *testing.T) {
+func TestDamagedRowsShutTheirAccountsOut(t *testing.T) {
 	m := peopled(t)
 	s := importInto(m)
 	for _, hold := range []iam.Hold{"", "unknown", ""} {
 		cat, shop := theirs(3, "cat", "h"), tool(7, "shop", "h")
 		cat.User.Hold, shop.Client.Hold = hold, hold
 		s.bringRefused(ImportBatch{Users: []ImportedUser{cat}, Clients: []ImportedClient{shop}})
-		if u, c := m.userOf(cat.User.ID), stored(m, (*store.Reader).Client, shop.Client.ID); u.Active != (hold == "") || c.Active != u.Active {
+		if u, c := m.userOf(cat.User.ID), stored(m, (*store.Reader).Client, shop.Client.ID); !u.Active || u.Suspended() == (hold == "") || c.Active == u.Suspended() {
 			t.Errorf("with the hold %q, the user is active: %t, the client: %t", hold, u.Active, c.Active)
 		}
 	}
@@ -260,8 +265,8 @@ func TestDamagedRowThatSaysDisabledIsRemembered(t *testing.T) {
 		}
 		s.view(func(r *store.Reader) {
 			u, _ := r.User(cat.User.ID)
-			if rec, _ := r.Imported(iam.ImportUser, u.ID); u.Active || rec.Unreadable == slices.Contains(statuses, false) {
-				t.Errorf("%v: active %t, only unreadable %t", statuses, u.Active, rec.Unreadable)
+			if u.Active == slices.Contains(statuses, false) || (u.Active && !u.Suspended()) {
+				t.Errorf("%v: active %t, suspended %t", statuses, u.Active, u.Suspended())
 			}
 		})
 	}
@@ -276,7 +281,7 @@ func TestSourceDisablesWhatWasEnabledDespiteADamagedRow(t *testing.T) {
 			cat.User.Hold, shop.Client.Hold, cat.User.Active, shop.Client.Active = hold, hold, active, active
 			s.bringRefused(ImportBatch{Users: []ImportedUser{cat}, Clients: []ImportedClient{shop}})
 			u, c := m.userOf(cat.User.ID), stored(m, (*store.Reader).Client, shop.Client.ID)
-			if u.Active != want || c.Active != want {
+			if (u.Active && !u.Suspended()) != want || c.Active != want {
 				t.Errorf("with the hold %q, the user is active: %t, the client: %t", hold, u.Active, c.Active)
 			}
 			return u, c
@@ -284,9 +289,41 @@ func TestSourceDisablesWhatWasEnabledDespiteADamagedRow(t *testing.T) {
 		bring("", true, true)
 		u, c := bring("unknown", true, false)
 		u.Active, c.Active = true, true
-		m.do(&UpdateUser{User: u})
+		m.do(&UpdateUser{User: u, Resume: true})
 		m.do(&UpdateClient{Client: c})
 		bring("unknown", true, true)
 		bring(lastHold, false, false)
 	}
+}
+
+func TestRefusedRowsOfOtherKindsAddNothing(t *testing.T) {
+	m := peopled(t)
+	s := importInto(m)
+	shop := tool(7, "shop", "h")
+	clerk := iam.Role{ID: id('R', 1), Name: iam.RoleUser, SecondFactor: true}
+	deck := iam.Group{ID: id('G', 1), Name: "deck", Protected: true}
+	watch := iam.Group{ID: id('G', 2), Name: "watch"}
+	bring := func(want string) {
+		t.Helper()
+		s.bring(ImportBatch{Roles: []ImportedRole{{Role: clerk}}, Groups: []ImportedGroup{{Group: watch}, {Group: deck}}, Clients: []ImportedClient{tool(8, "mail", "h"), shop}})
+		c := stored(m, (*store.Reader).Client, shop.Client.ID)
+		g := stored(m, (*store.Reader).Group, deck.ID)
+		r := stored(m, (*store.Reader).Role, roleUser)
+		got := fmt.Sprintf("secret=%s longer=%t factor=%t protected=%t managers=%d", c.SecretHash, c.AccessLifetime == 7200, r.SecondFactor, g.Protected, len(g.ManagedBy))
+		if got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+	bring("secret=h longer=false factor=true protected=true managers=0")
+
+	shop = tool(7, "mail", "h2")
+	shop.Client.AccessLifetime = 7200
+	clerk = iam.Role{ID: clerk.ID, Name: "renamed"}
+	deck = iam.Group{ID: deck.ID, Name: watch.Name, ManagedBy: []iam.ID{watch.ID}}
+	for range 2 {
+		bring("secret=!withheld longer=false factor=true protected=true managers=0")
+	}
+
+	shop.Client.ClientID, clerk.Name, deck.Name = "shop", iam.RoleUser, "deck"
+	bring("secret=h2 longer=true factor=false protected=false managers=1")
 }

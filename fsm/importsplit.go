@@ -60,6 +60,7 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 		p := next(store.Encode(&c.Sessions[i]))
 		p.Sessions = append(p.Sessions, c.Sessions[i])
 	}
+	parts[0].StrictFactors = c.StrictFactors
 	last := parts[len(parts)-1]
 	last.Cursor, last.Refused = c.Cursor, min(c.Refused, iam.MaxImportRows-rows)
 	return parts

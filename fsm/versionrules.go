@@ -50,5 +50,14 @@ const ruleResetsReachSites versionRule = 6
 // ruleImportsFollowAccess: an imported lock, unlock, lock-down, offboarding, removed password or new client secret has the effects of its command.
 const ruleImportsFollowAccess versionRule = 6
 
+// ruleRefusedRowsOnlyNarrow: a refused row changes only the fields that importnarrow.go lists, and is counted if it does.
+const ruleRefusedRowsOnlyNarrow versionRule = 7
+
+// ruleFirstManagersAreMarked: the first import of a group records its managers and protection, so that the second can remove them.
+const ruleFirstManagersAreMarked versionRule = 7
+
+// ruleFactorOwnersAreRecorded: an import records who has a second factor that was left at the source.
+const ruleFactorOwnersAreRecorded versionRule = 7
+
 // ruleRefusedRowsRestrict: if a row that was imported before is refused, it still takes access away, as by a lock, but gives none.
 const ruleRefusedRowsRestrict versionRule = 6

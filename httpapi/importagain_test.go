@@ -136,11 +136,13 @@ func TestRefusedRowsOfAFileTakeAccessAway(t *testing.T) {
 		}
 		s.run([]scenario{
 			{cause + ": the old password", post("/auth/token", loginBody("mira", password)), 401, nil, nil},
-			{cause + ": the new password", post("/auth/token", loginBody("mira", "Another-plover-73")), 200, nil, nil},
+			{cause + ": the new password", post("/auth/token", loginBody("mira", "Another-plover-73")), 401, nil, nil},
 		})
+		send(valid, "Another-plover-73", 0)
+		s.run([]scenario{{"the new password of a valid row", post("/auth/token", loginBody("mira", "Another-plover-73")), 200, nil, nil}})
 	}
-	if send(valid+"last May", password, 1).IsActive || !send(valid, password, 0).IsActive {
-		t.Error("want mira disabled while her expiry can't be read, and no longer")
+	if !s.isSuspended(send(valid+"last May", password, 1)) || s.isSuspended(send(valid, password, 0)) {
+		t.Error("want mira suspended while her expiry can't be read, and no longer")
 	}
 }
 
@@ -166,7 +168,7 @@ func TestRefusedTwinInAnotherBatchLeavesTheAccountAlone(t *testing.T) {
 	}
 }
 
-func TestHalfReadRowOnlyDisablesItsUser(t *testing.T) {
+func TestHalfReadRowOnlySuspendsItsUser(t *testing.T) {
 	const table = "username,email,roles,active\nada"
 	const realm = `{"realm":"ship","users":[{"username":"ben","firstName":"Ben","enabled":true,"email":"ben@example.org","realmRoles":["clerk"]}]}`
 	s := newStack(t)
@@ -176,7 +178,7 @@ func TestHalfReadRowOnlyDisablesItsUser(t *testing.T) {
 	} {
 		for _, text := range []string{c.whole, c.damaged, c.whole} {
 			get[api.ImportFileReport](s, uploadOf(t, fileOf(c.file, text)).as(s.admin.AccessToken))
-			if u := s.imported(c.user); u.IsActive != (text == c.whole) || u.Email != c.user+"@example.org" || !slices.Contains(u.Roles, "clerk") {
+			if u := s.imported(c.user); s.isSuspended(u) == (text == c.whole) || u.Email != c.user+"@example.org" || !slices.Contains(u.Roles, "clerk") {
 				t.Errorf("after %s: %+v", text, u)
 			}
 		}
@@ -207,11 +209,11 @@ func TestCorrectingARefusedRow(t *testing.T) {
 		}
 	}
 	send("cem", "expires_at", "2099-01-01")
-	if send("cem", "id,expires_at", oldID(1)+",last May").IsActive || !send("cem", "id,expires_at", oldID(1)+",2099-01-01").IsActive {
-		t.Error("with a new ID column, want cem disabled until the row is valid")
+	if !s.isSuspended(send("cem", "id,expires_at", oldID(1)+",last May")) || s.isSuspended(send("cem", "id,expires_at", oldID(1)+",2099-01-01")) {
+		t.Error("with a new ID column, want cem suspended until the row is valid")
 	}
 	send("dan", "id", oldID(2))
-	if send("dan", "expires_at", "last May").IsActive || !send("dan", "expires_at", "2099-01-01").IsActive {
-		t.Error("without the ID column, want dan disabled until the row is valid")
+	if !s.isSuspended(send("dan", "expires_at", "last May")) || s.isSuspended(send("dan", "expires_at", "2099-01-01")) {
+		t.Error("without the ID column, want dan suspended until the row is valid")
 	}
 }

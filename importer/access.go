@@ -10,6 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/keystone-auth/keystone/internal/wire/accountstate"
 )
 
 // The access rules: what a source column means for sign-in.
@@ -143,10 +145,10 @@ func (s *Source) statuses(ctx context.Context, conn *pgx.Conn, t *table, a attri
 		return nil, false, err
 	}
 	for _, value := range found {
-		switch plain := withoutSeparators.Replace(value); {
-		case slices.Contains(statusIn, plain):
+		status := accountstate.StatusOf(value, accountstate.Database)
+		if status == accountstate.Active || status == accountstate.Member {
 			in = append(in, value)
-		case !slices.Contains(statusOut, plain) && !slices.Contains(statusGone, plain):
+		} else if status != accountstate.Disabled && status != accountstate.Deleted {
 			return nil, false, nil
 		}
 	}
@@ -194,7 +196,7 @@ func (t *table) guard(gates []gate) {
 			t.timed = g.column.name
 		default:
 			out = append(out, condition)
-			lost := slices.DeleteFunc(slices.Clone(statusGone), func(v string) bool { return slices.Contains(g.means.Values, v) })
+			lost := slices.DeleteFunc(accountstate.WordsFor(accountstate.Deleted, accountstate.Database), func(v string) bool { return slices.Contains(g.means.Values, v) })
 			gone = append(gone, "coalesce(lower(btrim("+g.name()+"::text)), '') IN ("+literals(lost)+")")
 		}
 	}

@@ -32,16 +32,6 @@ var (
 		"payment", "billing", "order", "marital", "civil", "employment", "job", "online", "country", "province", "address", "shipping", "theme", "beta",
 		"avatar", "picture", "photo", "image", "public", "visible", "chat", "forum", "api", "webhook", "push", "fields", "id", "type", "url", "emails", "lead",
 	}
-
-	statusIn = []string{
-		"active", "enabled", "approved", "confirmed", "verified", "ok", "normal", "live", "current", "registered", "valid", "activated", "allowed",
-	}
-	statusOut = []string{
-		"inactive", "disabled", "blocked", "banned", "suspended", "locked", "pending", "invited", "unconfirmed", "unverified", "archived", "closed",
-		"terminated", "rejected", "deactivated", "expired", "frozen", "cancelled", "canceled", "blacklisted", "draft", "revoked", "denied", "unapproved",
-		"pendingapproval", "pendingverification", "awaitingapproval", "provisioned", "staged", "deprovisioned",
-	}
-	statusGone = []string{"deleted", "removed", "erased", "purged", "trashed"}
 )
 
 // wordsOf takes the name of a column apart: deleted_at, deletedAt, DeletedAt and isdeleted.

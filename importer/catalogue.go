@@ -397,9 +397,6 @@ func (s *Source) Remarks(o Options) (all []string) {
 		all = append(all, "This export has no second factors, so users who had one need a setup code. "+
 			"To include second factors, export again with --second-factors.")
 	}
-	if s.audited[unauditedUsers] != "" {
-		all = append(all, unauditedUsersRemark)
-	}
 	if t := s.tables[usersShape]; t != nil && !t.native() && (s.identity != "" || t.kind("id") != "text" && !strings.HasPrefix(t.kind("id"), "character")) {
 		all = append(all, fmt.Sprintf("Users get new IDs in Keystone, and their old IDs are kept in the field external_id. "+
 			"Keystone calculates each new ID from the old ID and the name of this import, %s. "+

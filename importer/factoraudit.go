@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 )
 
 // Exports from before 0.5.0 don't mark the users who have a second factor. Their copy of the audit log tells, as far back as it goes.
-// A user about whom it can't tell counts as an owner.
+// A user about whom it can't tell is imported with a warning, unless the operator has chosen the strict rule.
 
 // marksFactorOwners is the row of keystone_settings that those exports lack.
 const marksFactorOwners = "marks_second_factors"
@@ -25,6 +26,9 @@ const auditedFactorOwners = `SELECT target AS user_id FROM %[1]s entry
 // unauditedUsers is the entry of a mapping's second_factors that decides about the users of unauditedUsersQuery.
 const unauditedUsers = "unaudited_users"
 
+// needSetupCode is the strict rule for unauditedUsers.
+const needSetupCode = "setup_code"
+
 // unauditedUsersQuery selects the users who may have a factor that the log does not show, because they are older than the log, or
 // came from an import or a feed. Their sign-ins prove nothing: the entry is the same with and without a code.
 const unauditedUsersQuery = `SELECT id AS user_id FROM %[2]s person
@@ -32,12 +36,13 @@ const unauditedUsersQuery = `SELECT id AS user_id FROM %[2]s person
 		AND (SELECT coalesce(min(sequence) > 1 OR bool_or(type IN ('import.batch', 'site.joined')), true) FROM %[1]s)
 		AND NOT EXISTS (SELECT FROM %[1]s WHERE type = 'user.created' AND result = 'success' AND target = person.id::text)`
 
-// auditedFactors is what the log of an old export says about the factors that were left out: the queries that select somebody, by
-// their names under second_factors.
-type auditedFactors map[string]string
-
-var errUnreadableAudit = errors.New("can't tell who has a second factor, because this export's table keystone_settings or keystone_audit is missing or not readable. " +
-	"Grant SELECT on both, or export again with --second-factors. To import without this check, write \"second_factors: {" + unauditedUsers + ": ignored}\" in a --mapping file")
+// auditedFactors is what the log of an old export says about the factors that were left out.
+type auditedFactors struct {
+	isOldExport    bool
+	owners         string // the query for the users who have a factor; "" if there are none
+	unaudited      string // the query for the users about whom the log can't tell
+	unauditedCount int64
+}
 
 // mayLackFactors tells whether the source is an export that leaves out some kinds of factors, from a release that has factors.
 func (s *Source) mayLackFactors(ctx context.Context, conn *pgx.Conn) (bool, error) {
@@ -73,40 +78,85 @@ func (s *Source) findAuditedFactors(ctx context.Context, conn *pgx.Conn) (found 
 	if err != nil || marked {
 		return found, err
 	}
-	if !readsAudit || !readsSettings {
-		if _, decided := s.mapping.SecondFactors[unauditedUsers]; decided {
-			return found, nil
-		}
-		return found, errUnreadableAudit
+	users := s.nameInExport(usersTable)
+	found = auditedFactors{isOldExport: true, unaudited: "SELECT id AS user_id FROM " + users}
+	if readsAudit && readsSettings {
+		found.unaudited = fmt.Sprintf(unauditedUsersQuery, audit, users, settings)
 	}
-	found = auditedFactors{}
-	for name, query := range map[string]string{auditTable.name: auditedFactorOwners, unauditedUsers: unauditedUsersQuery} {
-		query = fmt.Sprintf(query, audit, s.nameInExport(usersTable), settings)
-		var n int64 // with EXISTS, PostgreSQL expects an early match, and may scan the log once for each user
-		if err := conn.QueryRow(ctx, "SELECT count(*) FROM ("+query+") AS owners").Scan(&n); err != nil {
-			return found, err
-		}
-		if _, decided := s.mapping.SecondFactors[name]; n > 0 && !decided {
-			found[name] = query
-		}
+	if found.unauditedCount, err = countSelected(ctx, conn, found.unaudited); err != nil {
+		return found, err
 	}
-	return found, nil
+	if _, decided := s.mapping.SecondFactors[auditTable.name]; decided || !readsAudit {
+		return found, nil
+	}
+	owners := fmt.Sprintf(auditedFactorOwners, audit)
+	n, err := countSelected(ctx, conn, owners)
+	if n > 0 {
+		found.owners = owners
+	}
+	return found, err
 }
 
-const unauditedUsersRemark = "This export is from before 0.5.0, and its audit log can't tell whether some users had a second factor, so they need a setup code too. " +
-	"To avoid that, export again with --second-factors or from an upgraded cluster. " +
-	"If you know that they had none, write \"second_factors: {" + unauditedUsers + ": ignored}\" in a --mapping file, and import again."
+// countSelected also serves in place of EXISTS, with which PostgreSQL expects an early match, and may scan the log once for each user.
+func countSelected(ctx context.Context, conn *pgx.Conn, query string) (n int64, err error) {
+	err = conn.QueryRow(ctx, "SELECT count(*) FROM ("+query+") AS selected").Scan(&n)
+	return n, err
+}
+
+// planUnauditedUsers prepares the strict rule, because the cluster may turn out to remember that choice.
+func (s *Source) planUnauditedUsers(ctx context.Context, conn *pgx.Conn) (err error) {
+	s.unaudited = nil
+	s.recallFactorRule(false)
+	if s.audited.isOldExport {
+		s.unaudited, err = s.factorOwnersIn(ctx, conn, unauditedUsers, s.audited.unaudited)
+	}
+	return err
+}
+
+// recallFactorRule applies the choice that the cluster remembers, unless the mapping makes another one.
+func (s *Source) recallFactorRule(wasStrict bool) {
+	choice, chosen := s.mapping.SecondFactors[unauditedUsers]
+	s.strictFactors = choice == needSetupCode || (wasStrict && !chosen)
+}
+
+// factorTables returns the tables and queries whose users need a setup code.
+func (s *Source) factorTables() []*table {
+	if s.strictFactors && s.unaudited != nil {
+		return append(slices.Clip(s.factorOwners), s.unaudited)
+	}
+	return s.factorOwners
+}
+
+// chooseFactorRule settles what happens to unaudited users, tells the operator, and has the cluster remember a new choice.
+func (s *sender) chooseFactorRule(source *Source) {
+	source.recallFactorRule(s.state.StrictFactors)
+	if source.strictFactors != s.state.StrictFactors {
+		s.strictFactors = new(source.strictFactors)
+	}
+	// Otherwise the password alone would do once the entry about the factor has aged out of the log.
+	_, overruled := source.mapping.SecondFactors[auditTable.name]
+	s.keepFactorOwners = source.audited.isOldExport && !overruled
+
+	if _, chosen := source.mapping.SecondFactors[unauditedUsers]; chosen || source.audited.unauditedCount == 0 {
+		return
+	}
+	result, other := "Unless an earlier import found one, their password alone signs them in. To require a setup code", needSetupCode
+	if source.strictFactors {
+		result, other = "They need a setup code, as you chose earlier. To let their password alone sign them in", accessIgnored
+	}
+	s.o.Say(fmt.Sprintf("warning: this export can't tell whether %d of its users had a second factor, because its audit log is incomplete or not readable. "+
+		"%s, write \"second_factors: {%s: %s}\" in a --mapping file. To import the factors, export again with --second-factors.",
+		source.audited.unauditedCount, result, unauditedUsers, other))
+}
 
 var errNewFactorOwners = errors.New("the sync has stopped, because a user may now have a second factor that the export leaves out. " +
 	"Export with --second-factors, or run keystone import, so that this user needs a setup code. Then run keystone sync")
 
-// reviewAuditedFactors stops a sync if an audit query that matched no users at planning time now matches some.
+// reviewAuditedFactors stops a sync if the log showed no factor at planning time, and shows one now.
 func (s *Source) reviewAuditedFactors(ctx context.Context, conn *pgx.Conn) error {
 	now, err := s.findAuditedFactors(ctx, conn)
-	for name := range now {
-		if s.audited[name] == "" {
-			return errNewFactorOwners
-		}
+	if now.owners != "" && s.audited.owners == "" {
+		return errNewFactorOwners
 	}
 	return err
 }

@@ -42,10 +42,15 @@ func (s *Source) planFactorOwners(ctx context.Context, conn *pgx.Conn) error {
 	if s.audited, err = s.findAuditedFactors(ctx, conn); err != nil {
 		return err
 	}
-	maps.Copy(said, s.audited)
+	if err := s.planUnauditedUsers(ctx, conn); err != nil {
+		return err
+	}
+	if s.audited.owners != "" {
+		said[auditTable.name] = s.audited.owners
+	}
 	maps.Copy(said, s.mapping.SecondFactors)
 	for _, name := range slices.Sorted(maps.Keys(said)) {
-		if said[name] == accessIgnored {
+		if said[name] == accessIgnored || (name == unauditedUsers && said[name] == needSetupCode) {
 			continue
 		}
 		t, err := s.factorOwnersIn(ctx, conn, name, said[name])
@@ -119,7 +124,7 @@ func (e undecidedFactorsError) Error() string {
 
 // markFactorOwners marks the users who have a row in a table of second factors.
 func (r *reader) markFactorOwners(ctx context.Context, conn *pgx.Conn, users *table, page []*row) error {
-	for _, t := range r.source.factorOwners {
+	for _, t := range r.source.factorTables() {
 		byID, ids := byIDs(page)
 		rows, err := conn.Query(ctx, fmt.Sprintf("SELECT DISTINCT %s::text FROM %s WHERE %s", t.column("user_id"), t.sql(), t.ownedBy("user_id", users)), ids)
 		if err != nil {
@@ -132,6 +137,7 @@ func (r *reader) markFactorOwners(ctx context.Context, conn *pgx.Conn, users *ta
 		for _, id := range owners {
 			if owner := byID[id]; owner != nil {
 				owner.needsFactor = true
+				owner.hadFactor = owner.hadFactor || (r.source.audited.owners != "" && t.relation.query == r.source.audited.owners)
 			}
 		}
 	}

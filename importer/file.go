@@ -15,7 +15,7 @@ func ImportFile(ctx context.Context, file *importfile.File, o Options, note func
 	if o.Name = file.Source(); o.Say == nil {
 		o.Say = func(string) {}
 	}
-	run := importfile.Run{OnConflict: o.OnConflict, Batch: o.Batch, DryRun: o.DryRun, Restart: o.Restart, Note: note}
+	run := importfile.Run{OnConflict: o.OnConflict, Batch: o.Batch, DryRun: o.DryRun, Restart: o.Restart, MostSuspended: o.MostSuspended, Note: note}
 	if o.Progress != nil {
 		p := pace{began: time.Now(), total: int64(file.Rows())}
 		run.Progress = func(kind string, done int) {

@@ -124,7 +124,7 @@ func (s *sender) deleteGoneGroups(ctx context.Context, source *Source) error {
 	if err != nil {
 		return err
 	}
-	if len(gone) > usualDeletions(imported) {
+	if len(gone) > iam.MostVanished(imported) {
 		s.o.Say(fmt.Sprintf("Warning: %d of the %d imported groups are gone from the source. "+
 			"Keystone has not deleted them, in case this is a mistake. An import can't delete that many groups, but a sync can. "+
 			"To allow up to %[1]d deletions, run: keystone sync --until-idle --most-deleted %[1]d", len(gone), imported))

@@ -27,6 +27,8 @@ type Options struct {
 	Sessions   bool             // bring in refresh tokens that are alive
 	RateLimits bool             // bring in the rate limits of clients; always done for an export of Keystone, which enforced them
 	Patience   time.Duration    // how long the source or all nodes may be away
+	// MostSuspended is how many users may be suspended for unreadable rows; 0 = a share of the imported users.
+	MostSuspended int
 
 	Progress func(Progress)             // called after each batch
 	Note     func(api.ImportNote) error // called with each note about a row
@@ -64,6 +66,7 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 		return report, err
 	}
 	send.waits = o.Patience
+	send.chooseFactorRule(s)
 	read := &reader{source: s, sessions: o.Sessions, dryRun: o.DryRun, divisible: o.OnConflict != api.ConflictFail, rows: o.Batch, patience: o.Patience, say: o.Say}
 	passed, err := read.passed(ctx, from)
 	if err != nil {
@@ -113,6 +116,10 @@ type sender struct {
 	state  api.ImportState
 	report *Report
 	pace   pace
+
+	// See chooseFactorRule.
+	keepFactorOwners bool
+	strictFactors    *bool // nil once the cluster has the choice
 }
 
 // begin asks how far the import has come, and returns from where it goes on.
@@ -125,12 +132,16 @@ func (s *sender) begin(ctx context.Context) (from position, err error) {
 		return from, err
 	}
 	if s.state.Cursor != "" && again {
-		err = s.steadily(ctx, func(ctx context.Context, c *client.Client) error { return c.ForgetImport(ctx, s.o.Name) })
-		s.state = api.ImportState{}
-		return position{}, err
+		return position{}, s.forget(ctx)
 	}
 	s.report.Resumed = from.table != ""
 	return from, nil
+}
+
+// forget makes the cluster begin a new run.
+func (s *sender) forget(ctx context.Context) error {
+	s.state = api.ImportState{StrictFactors: s.state.StrictFactors}
+	return s.steadily(ctx, func(ctx context.Context, c *client.Client) error { return c.ForgetImport(ctx, s.o.Name) })
 }
 
 // ask returns how far the import has come. One that never began is at the beginning.
@@ -200,6 +211,9 @@ func (s *sender) one(ctx context.Context, b *batch) error {
 func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.ImportResponse, err error) {
 	r.Source, r.After, r.OnConflict, r.DryRun = s.o.Name, s.state.Cursor, s.o.OnConflict, s.o.DryRun
 	r.IgnoreRateLimits = !s.o.RateLimits && len(r.Clients) > 0
+	r.MostSuspended = s.o.MostSuspended
+	r.KeepFactorOwners = s.keepFactorOwners && len(r.Users) > 0
+	r.StrictFactors = s.strictFactors
 	if r.Cursor == r.After && !r.DryRun {
 		return answer, nil // nothing but rows that cannot be represented, before the first id that can
 	}
@@ -220,6 +234,10 @@ func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	if r.DryRun {
 		answer.Notes = slices.DeleteFunc(answer.Notes, premature)
 		return answer, nil
+	}
+	if r.StrictFactors != nil {
+		s.state.StrictFactors = *r.StrictFactors
+		s.strictFactors = nil
 	}
 	s.state.Cursor = r.Cursor
 	s.state.Created += int64(answer.Created)

@@ -236,6 +236,9 @@ func (b *batch) addRefused(r *row, id string, size int) {
 	case shape == usersShape && !r.unreadable && size <= maxBatch:
 		b.request.RefusedUsers, b.size = append(b.request.RefusedUsers, r.user()), b.size+size
 	case shape == usersShape:
+		if u := r.user(); !u.Active && !u.Suspended && !slices.Contains(u.UnreadableFields, "is_active") { // a disable passes the brake
+			b.request.RefusedUsers = append(b.request.RefusedUsers, api.ImportUser{ID: id})
+		}
 		b.request.BlockedUsers = append(b.request.BlockedUsers, id)
 	case shape == clientsShape:
 		b.request.BlockedClients = append(b.request.BlockedClients, id)

@@ -100,3 +100,49 @@ func TestPollingEndsDespiteARefusedRow(t *testing.T) {
 		t.Errorf("want bob created and ann refused with a note: %+v", status)
 	}
 }
+
+func TestUnreadableColumnsSuspend(t *testing.T) {
+	for _, method := range []string{"import", importer.SyncPolling, importer.SyncLogical} {
+		t.Run(method, func(t *testing.T) {
+			database, c := testpostgres.Database(t), testcluster.Start(t, 1)
+			execute(t, database, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, is_active text, locked_until text);
+				INSERT INTO users SELECT n, 'user' || n, 'h' FROM generate_series(1, 10) n`)
+			for _, step := range []struct {
+				change string
+				most   int
+				want   string
+			}{
+				{"is_active = 'yes'", 0, "0 suspended, 0 revoked, 0 at the brake"},
+				{"is_active = 'jawohl' WHERE id = 1", 0, "1 suspended, 0 revoked, 0 at the brake"},
+				{"locked_until = '12/31/2045', is_active = (id <> 2)::text", 0, "1 suspended, 1 revoked, 8 at the brake"},
+				{"id = id WHERE false", 8, "9 suspended, 1 revoked, 0 at the brake"},
+				{"locked_until = NULL", 0, "0 suspended, 1 revoked, 0 at the brake"},
+			} {
+				execute(t, database, "UPDATE users SET "+step.change)
+				o := syncing(t, c.Nodes...)
+				o.Method = method
+				o.FullEvery = time.Hour
+				o.MostSuspended = step.most
+				var effects api.RefusalEffects
+				if method != "import" {
+					effects = caughtUp(t, database, o).RefusalEffects
+				} else if report, err := open(t, database).Import(t.Context(), o.Options); err == nil {
+					effects = report.Sum().RefusalEffects
+				} else {
+					t.Fatal(err)
+				}
+				var suspended, revoked int
+				for u := range usersOf(t, c.Nodes[0]) {
+					if !u.Active || u.LockedUntil != 0 {
+						revoked++
+					} else if u.Suspended() {
+						suspended++
+					}
+				}
+				if got := fmt.Sprintf("%d suspended, %d revoked, %d at the brake", suspended, revoked, effects.AtBrake); got != step.want {
+					t.Errorf("after %s: %s, want %s", step.change, got, step.want)
+				}
+			}
+		})
+	}
+}

@@ -37,6 +37,7 @@ type Counts struct {
 	Unchanged int    `json:"unchanged"`
 	Deleted   int    `json:"deleted"` // by a column of the source that says so, or groups that an export no longer has; the cluster has none of them
 	Refused   int    `json:"refused"`
+	api.RefusalEffects
 }
 
 // Reason counts the rows that have the same note.
@@ -64,6 +65,7 @@ func (r *Report) Sum() (sum Counts) {
 		sum.Unchanged += c.Unchanged
 		sum.Deleted += c.Deleted
 		sum.Refused += c.Refused
+		sum.RefusalEffects = sum.Plus(c.RefusalEffects)
 	}
 	return sum
 }
@@ -86,6 +88,7 @@ func (r *Report) add(b *batch, answer api.ImportResponse) {
 	deleted := b.gone - b.undeleted(answer)
 	c.Deleted += deleted
 	c.Unchanged += max(0, answer.Unchanged-(deleted-answer.Deleted))
+	c.RefusalEffects = c.Plus(answer.RefusalEffects)
 	c.Refused += answer.Refused + b.refused
 	for i := range b.request.Users {
 		if u := &b.request.Users[i]; u.Active && !u.Superuser && len(u.Roles)+len(u.Groups) == 0 {

@@ -120,24 +120,26 @@ func TestUsersThatAnOldExportCannotVouchFor(t *testing.T) {
 
 		trimmed  = "DELETE FROM keystone_audit WHERE sequence = 1;"
 		imported = "INSERT INTO keystone_audit VALUES ('app', 'import.batch'); UPDATE users SET created_at = '2021-01-01' WHERE id > 2; UPDATE users SET last_login = now() WHERE id = 3;"
+		strict   = "second_factors: {unaudited_users: setup_code}"
 		decided  = "second_factors: {unaudited_users: ignored}"
 	)
-	url := database(t, oldExport+"DROP TABLE keystone_audit")
-	if _, err := Open(t.Context(), url, Mapping{}); !errors.Is(err, errUnreadableAudit) {
-		t.Errorf("without a log: %v", err)
-	}
+	url := database(t, oldExport)
 	for _, c := range []struct{ change, mapping, want string }{
-		{"", "{}", nobody},
-		{trimmed, "{}", allButAnn},
-		{"DELETE FROM keystone_audit", "{}", "ann{factor} bob{factor} cid{factor} dan{factor}"},
-		{"INSERT INTO keystone_audit VALUES ('ship', 'site.joined')", "{}", allButAnn},
-		{imported, "{}", allButAnn},
+		{"", strict, nobody},
+		{trimmed, strict, allButAnn},
+		{"DELETE FROM keystone_audit", strict, "ann{factor} bob{factor} cid{factor} dan{factor}"},
+		{"INSERT INTO keystone_audit VALUES ('ship', 'site.joined')", strict, allButAnn},
+		{imported, strict, allButAnn},
 		{imported, decided, nobody},
-		{trimmed + "CREATE TABLE authenticator_apps (user_id int, secret text)", "{}", allButAnn}, // passkeys are still left out
-		{trimmed + "CREATE TABLE keystone_users (user_id uuid)", "{}", nobody},                    // as 0.1.0 wrote it
-		{trimmed + "INSERT INTO keystone_settings VALUES ('marks_second_factors')", "{}", nobody},
+		{trimmed + "CREATE TABLE authenticator_apps (user_id int, secret text)", strict, allButAnn}, // passkeys are still left out
+		{trimmed + "CREATE TABLE keystone_users (user_id uuid)", strict, nobody},                    // as 0.1.0 wrote it
+		{trimmed + "INSERT INTO keystone_settings VALUES ('marks_second_factors')", strict, nobody},
 		{trimmed + "INSERT INTO keystone_audit VALUES ('2', 'factor.added')", decided, "ann bob{factor} cid dan"},
 		{"DROP TABLE keystone_audit", decided, nobody},
+		{"DROP TABLE keystone_audit", strict, "ann{factor} bob{factor} cid{factor} dan{factor}"},
+		{"DROP TABLE keystone_audit", "{}", nobody},
+		{imported, "{}", nobody},
+		{trimmed + "INSERT INTO keystone_audit VALUES ('2', 'factor.added')", "{}", "ann bob{factor} cid dan"},
 	} {
 		execute(t, url, "DROP SCHEMA public CASCADE; CREATE SCHEMA public;"+oldExport+c.change)
 		if all, _ := people(t, url, mapping(t, c.mapping)); strings.Join(all, " ") != c.want {

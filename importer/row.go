@@ -32,10 +32,12 @@ type row struct {
 
 	gone, out, unverified   bool             // results of the table's gate conditions
 	needsFactor, mustChange bool             // what columns demand of a user
+	hadFactor               bool             // an old export's audit log shows a second factor
 	notes                   []iam.FieldError // about values that were changed or left out
 
-	field, reason string // why it cannot be represented; the first problem counts
-	unreadable    bool   // JSON that may restrict access could not be read
+	field, reason string   // why it cannot be represented; the first problem counts
+	unreadable    bool     // JSON that may restrict access could not be read
+	guessed       []string // see api.ImportUser.UnreadableFields
 }
 
 // refuse notes why the row cannot be represented.
@@ -173,6 +175,9 @@ func (r *row) flag(name string, otherwise bool) bool {
 	case "f", "false", "0", "n", "no", "off", "":
 		return false
 	}
+	if name == "is_active" && !r.out {
+		r.guessed = append(r.guessed, name)
+	}
 	r.keep(name, "is not a valid boolean value, so Keystone treats it as false")
 	return false
 }
@@ -263,6 +268,7 @@ func (r *row) until(name string) time.Time {
 	t, ok := readTime(text)
 	if !ok {
 		r.keep(name, "is not a valid time, so the account is locked indefinitely")
+		r.guessed = append(r.guessed, name)
 		return farAway
 	}
 	if iam.TimeOf(t) < 0 {
@@ -301,6 +307,9 @@ func (r *row) user() api.ImportUser {
 	}
 	r.logins(&u)
 	r.extendUser(&u)
+	u.UnreadableFields = r.guessed
+	u.HasFactor = u.HasFactor || r.hadFactor
+	u.Suspended = u.Suspended && !r.out
 	u.AwaitsFactor, u.MustChangePassword = u.AwaitsFactor || r.needsFactor, u.MustChangePassword || r.mustChange
 	if r.needsFactor && len(r.apps) == 0 {
 		r.keep(appsShape.name, "the user needs a second factor, but has no authenticator app to import. To let the user set one up, run keystone user setup-code USER")

@@ -57,6 +57,7 @@ type SyncStatus struct {
 	Unchanged    int64     `json:"unchanged"`
 	Deleted      int64     `json:"deleted"`
 	Refused      int64     `json:"refused"`
+	api.RefusalEffects
 }
 
 // guardEvery is how often the slot is looked at.
@@ -209,10 +210,11 @@ func (y *syncer) begin(ctx context.Context) (err error) {
 	if y.kept, y.part = parsePlace(cursor); y.kept.phase == "" && cursor != "" && cursor != ended {
 		return errors.New("the import of this source has not finished: run keystone import until it completes, and then keystone sync")
 	}
-	return nil
+	return y.reconsiderBrake(ctx)
 }
 
 func (y *syncer) run(ctx context.Context) error {
+	y.send.chooseFactorRule(y.source)
 	why := "you chose polling"
 	if y.o.Method != SyncPolling {
 		fresh, err := y.prepare(ctx)
@@ -442,6 +444,8 @@ func (y *syncer) count(answer api.ImportResponse, refused int) {
 		s.Updated += int64(answer.Updated)
 		s.Unchanged += int64(answer.Unchanged)
 		s.Deleted += int64(answer.Deleted)
+		s.Restricted += answer.Restricted
+		s.Suspended += answer.Suspended
 		s.Refused += int64(answer.Refused + refused)
 	})
 }

@@ -3,6 +3,8 @@ package importer
 import (
 	"context"
 	"fmt"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // MassDeletionError says that a sync has stopped before deleting an unusual share of a table's rows.
@@ -19,17 +21,12 @@ func (e *MassDeletionError) Error() string {
 		e.Gone, e.Imported, e.Table)
 }
 
-// usualDeletions is how many of the imported rows may go in one step: 10 % but at least 3, and beyond 100 rows only 5 %.
-func usualDeletions(imported int) int {
-	return max(3, min(100, imported/10), imported/20)
-}
-
 // admitDeletions refuses to delete so many rows that it looks like a mistake: a DELETE without WHERE, a narrower view, or the URL
 // of another database.
 func (y *syncer) admitDeletions(s *tableSpec, gone, imported int) error {
 	most := y.o.MaxDeleted
 	if most == 0 {
-		most = usualDeletions(imported)
+		most = iam.MostVanished(imported)
 	}
 	if gone > most && s != tokensShape { // tokens end all the time, and their holders sign in again
 		if gone > y.o.Confirmed[s.name] {

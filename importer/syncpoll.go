@@ -42,14 +42,28 @@ func (s *seen) sift(r *api.ImportRequest) map[seenKey]uint64 {
 		news[key] = deletedDigest
 		return known && was == deletedDigest
 	})
-	r.RefusedUsers = slices.DeleteFunc(r.RefusedUsers, func(u api.ImportUser) bool { return !s.isNew(news, seenKey{usersShape.kind, u.ID}, &u) })
-	r.BlockedUsers = slices.DeleteFunc(r.BlockedUsers, func(id string) bool { return !s.isNew(news, seenKey{usersShape.kind, id}, "blocked") })
+	s.siftRefusedUsers(r, news)
 	r.BlockedClients = slices.DeleteFunc(r.BlockedClients, func(id string) bool { return !s.isNew(news, seenKey{clientsShape.kind, id}, "blocked") })
 	if rowsIn(r) == 0 {
 		r.Cursor = ""
 	}
 	s.sent += rowsIn(r)
 	return news
+}
+
+// siftRefusedUsers keeps or removes both entries of a user who is refused and blocked.
+func (s *seen) siftRefusedUsers(r *api.ImportRequest, news map[seenKey]uint64) {
+	isNew := map[string]bool{}
+	r.RefusedUsers = slices.DeleteFunc(r.RefusedUsers, func(u api.ImportUser) bool {
+		isNew[u.ID] = s.isNew(news, seenKey{usersShape.kind, u.ID}, &u)
+		return !isNew[u.ID]
+	})
+	r.BlockedUsers = slices.DeleteFunc(r.BlockedUsers, func(id string) bool {
+		if stays, hasRow := isNew[id]; hasRow {
+			return !stays
+		}
+		return !s.isNew(news, seenKey{usersShape.kind, id}, "blocked")
+	})
 }
 
 // noteRefused records that the cluster refused a row. The row is resent with each poll, so it must not count as a change.

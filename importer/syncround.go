@@ -187,7 +187,7 @@ func (y *syncer) request(ctx context.Context, r api.ImportRequest, onConflict st
 		return answer, &clusterError{err}
 	}
 	y.count(answer, 0)
-	return answer, nil
+	return answer, y.watchBrake(ctx, answer)
 }
 
 // clusterError marks a failed request to the cluster, for which retrying the source does not help.

@@ -165,6 +165,8 @@ func Verify(ctx context.Context, source *Source, snapshot *Snapshot, o VerifyOpt
 	defer r.disconnect(ctx)
 	err := snapshot.view(func(now *side) error {
 		report.Index = now.index
+		state, _ := now.Import(o.Name)
+		source.recallFactorRule(state.StrictFactors)
 		v := &verifier{o: o, now: now, report: report, names: map[iam.ID]string{}, derived: source.identity != "", exported: source.exported, detailed: source.detailed}
 		return v.run(ctx, r)
 	})

@@ -47,7 +47,7 @@ var timeFields = map[string]timeKind{
 	"Epoch.At":         byClock,
 	"Factor.CreatedAt": byClock, "Factor.LastUsed": byClock, "Answered.ExpiresAt": byClock,
 	"Group.CreatedAt": byClock, "Group.UpdatedAt": byClock,
-	"Import.StartedAt": byClock, "Import.UpdatedAt": byClock, "Imported.PasswordSet": byClock, "Imported.Expires": foreign, "Imported.LockedUntil": foreign,
+	"Import.StartedAt": byClock, "Import.UpdatedAt": byClock, "Import.SuspendedAt": byClock, "Imported.PasswordSet": byClock, "Imported.Expires": foreign, "Imported.LockedUntil": foreign,
 	"Key.CreatedAt": byClock, "Key.SignFrom": byClock, "Key.VerifyUntil": byClock,
 	"LegacySession.IssuedAt": foreign, "LegacySession.ExpiresAt": foreign,
 	"Link.LinkedAt": byClock, "Link.LastUsed": byClock,

@@ -65,12 +65,16 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	f.StringVar(&batch, "batch", "1000", "number of rows to send in each request, from 1 to 2000")
 	f.StringVar(&run.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 	run.file.addFlags(f)
+	addMostSuspendedFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if run.o.Batch, err = cli.WholeNumber("batch", batch, 1, 2000); err != nil {
 			return err
 		}
 		if !slices.Contains([]string{api.ConflictSkip, api.ConflictRename, api.ConflictFail}, run.o.OnConflict) {
 			return cli.BadValue("on-conflict", "must be \"skip\", \"rename\" or \"fail\"")
+		}
+		if run.o.MostSuspended, err = mostSuspended(cmd); err != nil {
+			return err
 		}
 		return run.do(cmd)
 	}
@@ -195,6 +199,9 @@ func (r *importRun) do(cmd *cobra.Command) error {
 		printImport(cmd.OutOrStdout(), report, r.notes)
 	}
 	noteUsersWithoutRole(ctx, cmd.ErrOrStderr(), r.o, report)
+	if failure == nil {
+		failure = brakeError(report.Sum().RefusalEffects)
+	}
 	if failure == nil && report.NothingKept() {
 		failure = errors.New("none of the rows can be imported: see the reasons above")
 	}
@@ -360,6 +367,7 @@ func (l *liveLine) importing(p importer.Progress) {
 // summary writes a sentence about how an import ended.
 func summary(out io.Writer, r *importer.Report) {
 	sum := r.Sum()
+	printRefusalEffects(out, sum.RefusalEffects, r.DryRun)
 	what := ending(r.DryRun, r.Finished)
 	printWrapped(out, "", fmt.Sprintf("%s. %d rows in %.1f s (%.0f rows/s).", what, sum.Read, r.Seconds, float64(sum.Read)/max(r.Seconds, 0.001)))
 	if r.Whole != nil {

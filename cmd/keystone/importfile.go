@@ -150,6 +150,9 @@ func (r *importRun) sendFile(ctx context.Context, cmd *cobra.Command, file *impo
 	} else if len(report.Counts) > 0 || failure == nil {
 		printFileImport(cmd.OutOrStdout(), report, r.notes)
 	}
+	if failure == nil {
+		failure = brakeError(effectsOfFile(report))
+	}
 	if failure == nil && nobodyKept(report) {
 		failure = errors.New("none of the people in the file can be imported: see the reasons above")
 	}

@@ -50,6 +50,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 		counts = append(counts, table.Row{c.Kind + "s", c.Read, c.Created, c.Updated, c.Unchanged, c.Refused})
 	}
 	printRows(out, table.Row{"", "read", "created", "updated", "unchanged", "refused"}, counts)
+	printRefusalEffects(out, effectsOfFile(r), r.DryRun)
 	printFileNotes(out, r, notesFile)
 	if len(r.LeftBehind) > 0 {
 		fmt.Fprintln(out, cli.Wording(out, "Left behind:", "The file also has this data, which Keystone does not import:"))

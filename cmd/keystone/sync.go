@@ -59,8 +59,12 @@ When everybody has moved to Keystone, run keystone import sync --drop.`,
 		Args: cobra.NoArgs,
 	}))
 	run.flags(cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	addMostSuspendedFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if err := run.check(); err != nil {
+			return err
+		}
+		if run.s.MostSuspended, err = mostSuspended(cmd); err != nil {
 			return err
 		}
 		return run.do(cmd)
@@ -189,6 +193,9 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 		live.say("The sync has stopped, but the source database still has the replication slot " + r.s.Slot +
 			". While nothing reads from the slot, the database's write-ahead log keeps growing. Run keystone import sync again, or remove the slot with keystone import sync --drop.")
 	}
+	if err == nil && r.s.UntilIdle {
+		return brakeError(show.now.RefusalEffects)
+	}
 	return err
 }
 
@@ -310,6 +317,7 @@ func (p *syncProgress) last(well bool) {
 	}
 	if well {
 		out := p.cmd.OutOrStdout()
+		printRefusalEffects(out, p.now.RefusalEffects, false)
 		fmt.Fprintln(out, cli.Wording(out, "Stopped; "+syncLine(p.now)+".", syncSummary(p.now)))
 	}
 }
@@ -335,6 +343,10 @@ func syncLine(s importer.SyncStatus) string {
 	if s.Method == importer.SyncLogical {
 		lag = fmt.Sprintf("%d bytes, %s", s.LagBytes, lag)
 	}
-	return fmt.Sprintf("%s (%s), behind by %s; %d created, %d updated, %d unchanged, %d deleted, %d refused",
+	line := fmt.Sprintf("%s (%s), behind by %s; %d created, %d updated, %d unchanged, %d deleted, %d refused",
 		s.Phase, s.Method, lag, s.Created, s.Updated, s.Unchanged, s.Deleted, s.Refused)
+	if s.Suspended > 0 {
+		line += fmt.Sprintf(", %d suspended", s.Suspended)
+	}
+	return line
 }

@@ -17,7 +17,7 @@ import (
 // importFile previews or imports an uploaded file, in the batches that the command line would send.
 func (a *API) importFile(ctx context.Context, x *engine.Exchange, r api.ImportFileRequest) (report api.ImportFileReport, err error) {
 	// An empty dry run checks the caller's rights and on_conflict, before the file is read or a cursor is reset.
-	probe := api.ImportRequest{Source: "upload", Cursor: "probe", OnConflict: cmp.Or(r.OnConflict, api.ConflictSkip), DryRun: true}
+	probe := api.ImportRequest{Source: "upload", Cursor: "probe", OnConflict: cmp.Or(r.OnConflict, api.ConflictSkip), MostSuspended: r.MostSuspended, DryRun: true}
 	if _, err := a.importBatch(ctx, x, probe); err != nil {
 		return report, err
 	}
@@ -27,7 +27,7 @@ func (a *API) importFile(ctx context.Context, x *engine.Exchange, r api.ImportFi
 	})
 	if err == nil {
 		defer file.Close()
-		report, err = file.Import(ctx, thisNode{a, x}, importfile.Run{OnConflict: r.OnConflict, DryRun: r.DryRun})
+		report, err = file.Import(ctx, thisNode{a, x}, importfile.Run{OnConflict: r.OnConflict, DryRun: r.DryRun, MostSuspended: r.MostSuspended})
 	}
 	if wrong := new(importfile.Error); errors.As(err, &wrong) {
 		return report, iam.Invalid(cmp.Or(wrong.Option, "content"), "%s", wrong.Error())

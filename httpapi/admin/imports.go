@@ -116,7 +116,7 @@ func (a *API) importState(ctx context.Context, x *engine.Exchange, _ engine.Noth
 func describeImport(i iam.Import) api.ImportState {
 	return api.ImportState{
 		Source: i.Source, Cursor: i.Cursor, Created: i.Created, Updated: i.Updated, Unchanged: i.Unchanged, Deleted: i.Deleted, Refused: i.Refused,
-		StartedAt: i.StartedAt.Std(), UpdatedAt: i.UpdatedAt.Std(),
+		StartedAt: i.StartedAt.Std(), UpdatedAt: i.UpdatedAt.Std(), AtBrake: len(i.AtBrake), StrictFactors: i.StrictFactors,
 	}
 }
 

@@ -3,6 +3,7 @@ package iam
 import (
 	"strconv"
 	"strings"
+	"time"
 )
 
 // ImportKind says what a row of an import is.
@@ -49,6 +50,25 @@ type Import struct {
 	Refused   int64  `cbor:"7,keyasint,omitempty"`
 	StartedAt Time   `cbor:"8,keyasint"`
 	UpdatedAt Time   `cbor:"9,keyasint"`
+
+	// Suspended counts the latest series of users who were suspended for unreadable rows, and SuspendedAt dates the last of them.
+	Suspended   int  `cbor:"1270,keyasint,omitempty"`
+	SuspendedAt Time `cbor:"1271,keyasint,omitempty"`
+	// AtBrake are users with unreadable rows who were too many to suspend. A list of MaxAtBrake is incomplete, and stays until the next run.
+	AtBrake []ID `cbor:"1272,keyasint,omitempty"`
+	// StrictFactors is the operator's choice that users who may have had a second factor need a setup code. It outlasts the run.
+	StrictFactors bool `cbor:"1273,keyasint,omitempty"`
+}
+
+// MaxAtBrake bounds Import.AtBrake.
+const MaxAtBrake = 1000
+
+// RecentlySuspended returns the suspensions that count toward the brake. A sync runs for months, so an hour without any ends a series.
+func (i Import) RecentlySuspended(now Time) int {
+	if now.Sub(i.SuspendedAt) > time.Hour {
+		return 0
+	}
+	return i.Suspended
 }
 
 // Imported remembers what a row was like at its source when it was imported last. What is the same
@@ -90,6 +110,11 @@ type Imported struct {
 	DefaultRole ID `cbor:"835,keyasint,omitzero"`
 	// Unreadable says that the import has disabled the user only because it could not read the row.
 	Unreadable bool `cbor:"970,keyasint,omitempty"`
+	// Suspended says that the import has suspended the user. It stays if an administrator lifts the suspension, so that the same row
+	// doesn't suspend them again. From command version 7 on, it is set in place of Unreadable.
+	Suspended bool `cbor:"1270,keyasint,omitempty"`
+	// LeftFactor says that the user is known to have had a second factor at the source, which was not imported.
+	LeftFactor bool `cbor:"1271,keyasint,omitempty"`
 }
 
 // Local is the id of the row here.
@@ -119,6 +144,9 @@ const MaxExternalID = 255
 // and a new one can be set as always. It also stands in front of a hash of a form that is not known, which is kept for a
 // version that knows it.
 const UnusableHash = "!"
+
+// WithheldHash replaces a password or a client's secret that a refused row has changed. The next valid row brings the new one.
+const WithheldHash = UnusableHash + "withheld"
 
 // Unusable tells whether a hash is one that nobody could verify when it came in.
 func Unusable(hash string) bool { return strings.HasPrefix(hash, UnusableHash) }

@@ -35,6 +35,12 @@ type ProfileChange struct {
 	Attributes    *map[string]string
 }
 
+// The attributes that hold a restricted login shell. Unlike other attributes, they take access away.
+const (
+	ShellAttribute          = "loginShell"
+	DirectoryShellAttribute = "directoryLoginShell"
+)
+
 // Bounds of the free attributes of a user.
 const (
 	MaxAttributes     = 50

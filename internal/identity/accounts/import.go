@@ -43,6 +43,7 @@ func (s *Service) Import(ctx context.Context, t Target, batch *fsm.ImportBatch, 
 	var notes []fsm.ImportNote
 	if err := s.State.ReadLatest(ctx, func(r *store.Reader) error {
 		notes = batch.RefuseInvalid(r)
+		batch.ApplyBrake(r, s.Login.Now(), dryRun)
 		return nil
 	}); err != nil {
 		return out, 0, err
@@ -90,6 +91,9 @@ func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm
 		out.Unchanged += one.Unchanged
 		out.Deleted += one.Deleted
 		out.Refused += one.Refused
+		out.Restricted += one.Restricted
+		out.Suspended += one.Suspended
+		out.AtBrake += one.AtBrake
 		out.Notes = append(out.Notes, one.Notes...)
 		out.Revoked = out.Revoked || one.Revoked
 	}

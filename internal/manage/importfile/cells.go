@@ -21,7 +21,7 @@ func (r *row) fill(columns []column, values []string) {
 		switch {
 		case c.field == "":
 			r.leaveValue(c, value)
-		case c.field == fieldActive && accountstate.StatusOf(value) == accountstate.NotPerson:
+		case c.field == fieldActive && accountstate.StatusOf(value, accountstate.File) == accountstate.NotPerson:
 			r.setDirectoryState(accountstate.State{NotPersonBy: c.header})
 			return
 		case c.field == fieldDirectory, c.field == fieldExpires && accountstate.Knows(c.header) && directoryNumber.MatchString(value):
@@ -157,7 +157,7 @@ func (r *row) setEmail(text string) {
 
 // setPassword takes only a hash that names its format. Bare digits may be a password as well as its digest.
 func (r *row) setPassword(text string) {
-	if strings.ContainsAny(text, "${") {
+	if strings.ContainsAny(text, "${") || noPasswordHash.MatchString(text) {
 		r.setHash(text)
 	} else if text != "" {
 		r.note("password_hash", "was left out: passwords in plain text are not imported")
@@ -195,6 +195,9 @@ const ldapTime = "20060102150405Z0700"
 // expiryLayouts are the dates that cannot be misread. Those without a zone are in UTC, and a day counts to its end.
 var expiryLayouts = []string{time.RFC3339, time.DateOnly, time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006/1/2", "2.1.2006", ldapTime}
 
+// numericDate matches a date in any order. In the column of dates, it shows that the cells of a row have not shifted.
+var numericDate = regexp.MustCompile(`^\d{1,4}[/.-]\d{1,2}[/.-]\d{1,4}\b`)
+
 func (r *row) setExpiry(text string) {
 	if text == "" || strings.EqualFold(text, "never") {
 		return
@@ -211,5 +214,7 @@ func (r *row) setExpiry(text string) {
 			return
 		}
 	}
+	onlyFault := !r.unreadable && numericDate.MatchString(text)
 	r.refuse(fieldExpires, "is not a date in the format YYYY-MM-DD, such as 2030-12-31. Use that format, because Keystone does not guess the order of day and month")
+	r.onlyExpiryUnreadable = onlyFault
 }

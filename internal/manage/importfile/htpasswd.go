@@ -12,7 +12,7 @@ import (
 
 var (
 	// htpasswdLine is a name and a hash that says its format, or the 13 characters of DES crypt.
-	htpasswdLine = regexp.MustCompile(`(?m)^[^:,;\t\n#"]+:(\$\w+\$|\{[\w-]+\}|[./0-9A-Za-z]{13}$)`)
+	htpasswdLine = regexp.MustCompile(`(?m)^[^:,;\t\n#"]+:(\$\w+\$|\{[\w-]+\}|[./0-9A-Za-z]{13}$|!+\$\w+\$|[!*]{1,2}(:|$))`)
 	firstEntry   = regexp.MustCompile(`(?m)^[ \t]*[^#\s].*$`)
 	// passwdFields matches what follows the hash in the passwd file of NIS or BSD, which ends with the login shell.
 	passwdFields = regexp.MustCompile(`^\d+:\d+:.*:(/[^:]*)$`)
@@ -63,7 +63,7 @@ func parseHtpasswd(text io.Reader, emit func(*row) error) error {
 }
 
 func (r *row) setHtpasswdHash(hash string) {
-	if hash == "" || strings.ContainsAny(hash[:1], "${!") {
+	if hash == "" || strings.ContainsAny(hash[:1], "${!") || noPasswordHash.MatchString(hash) {
 		r.setHash(hash)
 	} else {
 		r.note("password_hash", "the password was left out, because it is plain text or an unsupported DES crypt hash. Give the user a new password")

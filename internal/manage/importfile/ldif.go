@@ -248,7 +248,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 		r.setShell(shell)
 	}
 	r.setSSHKeys(slices.Concat(e.values[attributeSSHKey], e.values[attributeIPASSHKey]))
-	if hash := e.first("userpassword"); strings.HasPrefix(hash, "{") || lockedHash.MatchString(hash) {
+	if hash := e.first("userpassword"); strings.HasPrefix(hash, "{") || lockedHash.MatchString(hash) || noPasswordHash.MatchString(hash) {
 		r.setHash(hash)
 	} else if hash != "" {
 		r.note("password_hash", "was left out: passwords in plain text are not imported")

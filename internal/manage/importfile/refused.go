@@ -52,9 +52,15 @@ func (r *run) addRefused(one *row) {
 		if r.hasValidTwin(one, fieldUsername, user.Username) {
 			user.Username = "" // or the cluster could find the other row's account by this name
 		}
+		if one.onlyExpiryUnreadable {
+			user.UnreadableFields = []string{fieldExpires}
+		}
 		encoded, err := json.Marshal(user)
-		if one.unreadable || err != nil || len(encoded) > batchBytes/2 {
+		unusable := (one.unreadable && !one.onlyExpiryUnreadable) || err != nil || len(encoded) > batchBytes/2
+		if unusable || one.unreadable {
 			r.request.BlockedUsers, one.blocked = append(r.request.BlockedUsers, one.id), true
+		}
+		if unusable {
 			user = api.ImportUser{ID: one.id, Username: lookupName(user.Username), ExternalID: lookupName(user.ExternalID), Active: !one.saysDisabled()}
 			encoded, _ = json.Marshal(user) // lookupName leaves only valid text
 		}
@@ -72,8 +78,7 @@ func lookupName(name string) string {
 
 // refusedUser returns the user of a refused row. Its roles and groups get their names in the cluster, but don't enter the catalogs.
 func (f *parsedFile) refusedUser(one *row) api.ImportUser {
-	user := one.user
-	user.ID, user.Roles, user.Groups = one.id, one.roles, one.groups
+	user := one.sentUser()
 	if one.refusal.Rule == iam.RuleDuplicate { // found after prepare has given them their names
 		return user
 	}

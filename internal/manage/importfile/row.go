@@ -46,6 +46,7 @@ type row struct {
 	voidSecret  bool   // the client gets a hash that no secret has
 	factor      secondFactor
 	isPosix     bool // the file has a uid or gid for it
+	noPassword  bool // the file says that the user has none, which removes an imported password
 	auth0Row
 
 	told    []string // the members of api.ImportUser about which the file says something, if only that they are empty
@@ -56,7 +57,9 @@ type row struct {
 	// unreadable says that a value which may restrict the account could not be read.
 	unreadable    bool
 	statusUnknown bool // that value may be the status, so user.Active means nothing
-	blocked       bool // the cluster was asked to disable its account
+	blocked       bool // the cluster was asked to shut its account out
+	// onlyExpiryUnreadable says that the other values can be trusted.
+	onlyExpiryUnreadable bool
 }
 
 // refuse keeps the row out. The first reason counts.
@@ -64,6 +67,7 @@ func (r *row) refuse(field, reason string) { r.refuseByRule("", field, reason) }
 
 func (r *row) refuseByRule(rule iam.Rule, field, reason string) {
 	r.unreadable = r.unreadable || !onlyDescribes(field)
+	r.onlyExpiryUnreadable = r.onlyExpiryUnreadable && onlyDescribes(field)
 	r.statusUnknown = r.statusUnknown || field == fieldActive
 	if !r.refused() {
 		r.refusal = iam.FieldError{Field: field, Message: reason, Rule: rule}
@@ -95,11 +99,24 @@ func (r *row) setHash(hash string) {
 	switch {
 	case err == nil:
 		r.user.PasswordHash = hash
+	case noPasswordHash.MatchString(hash):
+		r.noPassword = true
+		r.note("password_hash", "says that the user has no password. A password from an earlier import is removed")
 	case strings.ContainsAny(hash[:1], "${!") || errors.Is(err, secret.ErrDESCrypt):
 		r.note("password_hash", "was left out: "+err.Error())
 	default:
 		r.note("password_hash", "was left out: it is plain text, or a hash of an unknown format")
 	}
+}
+
+// sentUser returns the row's user as the cluster gets it.
+func (r *row) sentUser() api.ImportUser {
+	user := r.user
+	user.ID, user.Roles, user.Groups = r.id, r.roles, r.groups
+	if r.noPassword && user.PasswordHash == "" {
+		user.PasswordHash = iam.UnusableHash
+	}
+	return user
 }
 
 func (r *row) setPhone(text string) {

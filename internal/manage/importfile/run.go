@@ -29,6 +29,8 @@ type Run struct {
 	Batch      int    // most rows of a request; 0: 1000
 	DryRun     bool
 	Restart    bool // begin anew, even if the same file was imported in part
+	// MostSuspended is api.ImportRequest.MostSuspended.
+	MostSuspended int
 
 	Progress func(kind string, done int)    `json:"-"` // called after each batch, if set
 	Note     func(api.ImportFileNote) error `json:"-"` // called with every note, also beyond those of the report, if set
@@ -47,7 +49,7 @@ func (f *parsedFile) Import(ctx context.Context, to Cluster, o Run) (api.ImportF
 	o.OnConflict, o.Batch = cmp.Or(o.OnConflict, api.ConflictSkip), cmp.Or(o.Batch, usualBatch)
 	if o.OnConflict == api.ConflictFail {
 		// A batch fails as a whole, but those before it would stay. So the whole file is tried first.
-		trial := f.newRun(to, Run{OnConflict: api.ConflictSkip, Batch: o.Batch, DryRun: true})
+		trial := f.newRun(to, Run{OnConflict: api.ConflictSkip, Batch: o.Batch, DryRun: true, MostSuspended: o.MostSuspended})
 		if o.DryRun {
 			trial.o.Note, trial.o.Progress = o.Note, o.Progress
 		}
@@ -209,8 +211,7 @@ func (r *run) add(one *row) (any, error) {
 		r.request.Clients = append(r.request.Clients, client)
 		return client, err
 	}
-	user := one.user
-	user.ID, user.Roles, user.Groups = one.id, one.roles, one.groups
+	user := one.sentUser()
 	r.request.Users = append(r.request.Users, user)
 	return user, nil
 }
@@ -220,6 +221,7 @@ func (r *run) send(ctx context.Context, place string) error {
 	request, rows := r.request, r.rows
 	r.request, r.rows, r.size = api.ImportRequest{}, nil, 0
 	request.Source, request.OnConflict, request.DryRun, request.IgnoreRateLimits = r.file.source, r.o.OnConflict, r.o.DryRun, true
+	request.MostSuspended = r.o.MostSuspended
 	request.After, request.Cursor = r.cursor, cursorPrefix+r.file.digest+" "+place
 	request.Partial = &api.ImportPartial{Fields: slices.Sorted(maps.Keys(r.file.told)), DefinesGroups: r.file.definesGroups}
 	if r.file.o.VerifyAddresses && r.file.told[fieldEmail] && !r.file.told[fieldVerified] {

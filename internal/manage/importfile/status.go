@@ -17,11 +17,17 @@ import (
 // This file keeps out whoever the source keeps out. Package accountstate has the attributes of directories and the words
 // that other programs write into a column.
 
-func isStatusWord(text string) bool { return accountstate.StatusOf(text) != accountstate.UnknownWord }
+func isStatusWord(text string) bool {
+	return accountstate.StatusOf(text, accountstate.OtherColumn) != accountstate.UnknownWord
+}
 
 // setStatus reads a cell that holds a status word, or else yes or no. ifYes is what yes means in its column.
 func (r *row) setStatus(field, value string, ifYes accountstate.StatusWord) {
-	status := accountstate.StatusOf(value)
+	source := accountstate.File
+	if ifYes != accountstate.Active { // "confirmed" under Blocked must not enable the user
+		source = accountstate.OtherColumn
+	}
+	status := accountstate.StatusOf(value, source)
 	if ifYes != accountstate.Active && (status == accountstate.Member || status == accountstate.NotPerson) { // "admin" under Blocked says who blocked the user
 		status = accountstate.UnknownWord
 	}
@@ -34,7 +40,7 @@ func (r *row) setStatus(field, value string, ifYes accountstate.StatusWord) {
 		}
 	}
 	switch status {
-	case accountstate.Disabled:
+	case accountstate.Disabled, accountstate.Deleted:
 		r.user.Active = false
 	case accountstate.LockedOut:
 		r.lockOut(time.Time{})
@@ -128,6 +134,9 @@ func (r *row) expireAt(at time.Time) {
 // lockedHash matches a hash that passwd -l has locked, or an administrator with a ! before or after its scheme. Its owner must not get
 // in by resetting the password. A ! without a hash only says that no password was set.
 var lockedHash = regexp.MustCompile(`^(?i)(!+(\$|\{[\w-]+\})|\{[\w-]+\}!+[^!*]|(\{crypt\})?\*LK\*)`)
+
+// noPasswordHash matches what Unix and Django write in place of a hash when an account has no password.
+var noPasswordHash = regexp.MustCompile(`^(?i)(\{[\w-]+\})?([!*]{1,2}|\*NP\*|![a-z0-9]{40})$`)
 
 // statusFields are what somebody can choose for a status that Keystone does not know.
 var statusFields = []string{fieldActive, fieldDisabled, fieldLocked, fieldExpires, ""}

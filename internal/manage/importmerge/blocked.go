@@ -55,19 +55,21 @@ func (s settledRows) withEarlierIDs(blocked []fsm.BlockedAccount) []fsm.BlockedA
 	return blocked
 }
 
-// addRefusedUsers adds the rows that may only take access away. It leaves out those of users who are blocked or have another row in the batch.
+// addRefusedUsers adds the rows that may only take access away. It leaves out those of users who have another row in the batch.
+// A blocked user's row counts only if it names its unreadable fields.
 func (in *importIn) addRefusedUsers(users []api.ImportUser) {
 	hasRow := map[iam.ID]bool{}
+	blocked := map[iam.ID]bool{}
 	for _, account := range in.batch.Blocked {
 		if account.Kind == iam.ImportUser {
-			hasRow[account.ID] = true
+			blocked[account.ID] = true
 		}
 	}
 	for i := range in.batch.Users {
 		hasRow[in.batch.Users[i].User.ID] = true
 	}
 	for _, u := range users {
-		if id, err := iam.ParseID(u.ID); err == nil && !hasRow[id] {
+		if id, err := iam.ParseID(u.ID); err == nil && !hasRow[id] && (!blocked[id] || len(u.UnreadableFields) > 0) {
 			row := in.user(id, u)
 			row.Refused, hasRow[id], in.refused[fsm.ImportedKey{Kind: iam.ImportUser, ID: id}] = true, true, true
 			in.batch.Users = append(in.batch.Users, row)

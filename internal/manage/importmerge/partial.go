@@ -243,6 +243,9 @@ func (p *partialBatch) keepUntold(u *api.ImportUser, stored iam.User) {
 	keepUnless(p.told["must_change_password"], &u.MustChangePassword, stored.MustChangePassword)
 	keepUnless(p.told["expires_at"], &u.ExpiresAt, stored.ExpiresAt.Std())
 	keepUnless(u.AwaitsFactor || u.Apps != nil, &u.AwaitsFactor, record.AwaitsFactor)
+	if u.PasswordHash == "" && record.NoPassword {
+		u.PasswordHash = iam.UnusableHash
+	}
 	if !p.told["is_active"] && u.LockedUntil.IsZero() {
 		u.LockedUntil = record.LockedUntil.Std()
 	}

@@ -44,6 +44,8 @@ func readImport(r api.ImportRequest, now iam.Time) *importIn {
 		batch:   fsm.ImportBatch{Source: r.Source, After: r.After, Cursor: r.Cursor, OnConflict: r.OnConflict},
 		reasons: map[rowField]string{}, apps: map[iam.ID][]iam.ImportedApp{}, identities: map[iam.ID][]iam.ImportedIdentity{},
 	}
+	in.batch.MostSuspended = r.MostSuspended
+	in.batch.StrictFactors = r.StrictFactors
 	in.batch.KeepRates = r.IgnoreRateLimits && len(r.Clients) > 0
 	for _, s := range r.Scopes {
 		if id, ok := in.id("scope", s.ID); ok {
@@ -142,6 +144,7 @@ func (in *importIn) user(id iam.ID, u api.ImportUser) fsm.ImportedUser {
 	importUserDetails(&out.User, u.UserDetails)
 	out.Memberships, out.Posix = importedMemberships(u.Memberships), in.posix(iam.ImportUser, id, u.Posix)
 	out.SSHKeys, out.OffboardedAt = in.sshKeys(id, u.SSHKeys), max(0, iam.TimeOf(u.OffboardedAt))
+	out.Suspended = u.Suspended
 	out.TellsFactors = u.Factors != nil
 	for _, f := range u.Factors {
 		out.Factors = append(out.Factors, importedFactor(id, f))

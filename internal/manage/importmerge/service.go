@@ -21,6 +21,10 @@ type Service struct {
 
 // Import takes over rows of another system, and returns the log index at which they hold.
 func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequest) (api.ImportResponse, uint64, error) {
+	unreadable, err := s.settleDoubts(ctx, &r)
+	if err != nil {
+		return api.ImportResponse{}, 0, err
+	}
 	blocked, err := blockedAccounts(r)
 	if err != nil {
 		return api.ImportResponse{}, 0, err
@@ -30,7 +34,8 @@ func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequ
 		return api.ImportResponse{}, 0, err
 	}
 	in := readImport(r, s.Accounts.Login.Now())
-	in.batch.Refused += settled.refused
+	in.batch.Refused += settled.refused + len(unreadable)
+	in.notes = append(in.notes, unreadable...)
 	in.batch.Blocked = settled.withEarlierIDs(blocked)
 	in.addRefusedUsers(r.RefusedUsers)
 	if err := s.checkGroupIdentities(ctx, in); err != nil {
@@ -103,6 +108,7 @@ func (in *importIn) tell(r api.ImportRequest, out fsm.ImportOutcome) api.ImportR
 	}
 	answer := api.ImportResponse{
 		Cursor: r.Cursor, Created: out.Created, Updated: out.Updated, Unchanged: out.Unchanged, Deleted: out.Deleted, Refused: out.Refused, Notes: notes,
+		RefusalEffects: api.RefusalEffects{Restricted: out.Restricted, Suspended: out.Suspended, AtBrake: out.AtBrake},
 	}
 	answer.DeriveRules() // the leader may run an older release
 	if r.DryRun {

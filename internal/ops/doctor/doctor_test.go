@@ -104,6 +104,7 @@ func TestEachFinding(t *testing.T) {
 		{"", func(p *patient) {
 			p.cluster.Commands, p.cluster.Nodes[1].Commands, p.cluster.Nodes[1].HoldCommands = 5, 5, 4
 		}},
+		{"import_at_brake hr", func(p *patient) { p.tx.PutImport(iam.Import{Source: "hr", AtBrake: []iam.ID{p.admin.ID}}) }},
 		{"state_differs b", func(p *patient) { p.cluster.Nodes[1].Agrees = new(false) }},
 		{"node_down c", func(p *patient) { p.cluster.Nodes[2].State = "dead" }},
 		{"node_trouble a", func(p *patient) { p.cluster.Nodes[0].Trouble = "the clock jumps" }},

@@ -101,6 +101,7 @@ var criticalTexts = []text{
 	{certificateExpired, critical, "The TLS certificate expired on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
 	httpsNameMissingText,
 	hashingFailsText,
+	importAtBrakeText,
 	{certificateMissing, critical, "The certificate authority has not issued a TLS certificate yet.", "Check the log to see why the certificate request fails.", "", pageTLS},
 	{
 		registrationIsAdmin, critical, "Anybody can create an account, and every new account gets administrative rights.",

@@ -148,14 +148,14 @@ func (c Column) Restricts(value string) Restriction {
 	case IsEmpty(word), c.Suggests == SecondFactor && slices.Contains(noFactorValues, word):
 		harmless = true
 	case c.Suggests == NoRestriction:
-		if status := StatusOf(value); !c.otherStatus && (status == Disabled || status == LockedOut) {
+		if status := StatusOf(value, OtherColumn); !c.otherStatus && (status == Disabled || status == LockedOut) {
 			return Status
 		}
 		return restrictionInJSON(value)
 	case c.Suggests == Status && c.blocking:
-		harmless = slices.Contains(offValues, word) && StatusOf(value) != Disabled
+		harmless = slices.Contains(offValues, word) && StatusOf(value, OtherColumn) != Disabled
 	case c.Suggests == Status: // most names do not say reliably whether yes or no keeps people out
-		harmless = StatusOf(value) == Active || (c.admitting && slices.Contains(onValues, word))
+		harmless = StatusOf(value, OtherColumn) == Active || (c.admitting && slices.Contains(onValues, word))
 	case c.Suggests == ShellForbidden:
 		harmless = !ForbidsShell(value)
 	case c.permissive:

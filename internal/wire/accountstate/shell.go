@@ -4,14 +4,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/lazyregexp"
 )
 
 // The custom attributes of a user that keep a restricted login shell. A live directory has its own, so that it never lifts a restriction
 // that an administrator has set.
 const (
-	ShellAttribute          = "loginShell"
-	DirectoryShellAttribute = "directoryLoginShell"
+	ShellAttribute          = iam.ShellAttribute
+	DirectoryShellAttribute = iam.DirectoryShellAttribute
 )
 
 // IsShellAttribute tells whether a custom attribute of users is one of those two.

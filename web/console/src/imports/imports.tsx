@@ -37,6 +37,7 @@ export function Imports() {
 											["Unchanged", count.format(run.unchanged)],
 											["Deleted", count.format(run.deleted)],
 											["Refused", run.refused > 0 ? <span className="wrong">{count.format(run.refused)}</span> : "0"],
+											["Unreadable, but not suspended", run.at_brake !== undefined && <span className="wrong">{count.format(run.at_brake)}</span>],
 											["Started", exactly(run.started_at)],
 										]}
 									/>

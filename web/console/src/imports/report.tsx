@@ -5,8 +5,8 @@ import { count } from "../ui/time";
 
 const kinds: Record<string, string> = { user: "People", group: "Groups", role: "Roles", client: "Clients" };
 
-function summary({ created, updated, unchanged, refused }: Schemas["ImportCounts"]): string {
-	const parts = Object.entries({ new: created, updated, unchanged, refused }).filter(([, n]) => n > 0);
+function summary({ created, updated, unchanged, refused, suspended = 0, restricted = 0 }: Schemas["ImportCounts"]): string {
+	const parts = Object.entries({ new: created, updated, unchanged, refused, "of them suspended": suspended, "of them with less access": restricted }).filter(([, n]) => n > 0);
 	return parts.map(([what, n]) => `${count.format(n)} ${what}`).join(", ");
 }
 

@@ -8,7 +8,7 @@ import { Card } from "../ui/page";
 import { Note, Trouble } from "../ui/state";
 import { Report } from "./report";
 
-type Options = Pick<Schemas["ImportFileRequest"], "name" | "on_conflict" | "encoding" | "columns" | "ignore_unknown_status" | "verify_addresses">;
+type Options = Pick<Schemas["ImportFileRequest"], "name" | "on_conflict" | "encoding" | "columns" | "ignore_unknown_status" | "verify_addresses" | "most_suspended">;
 
 interface Upload {
 	file: File;
@@ -18,11 +18,11 @@ interface Upload {
 
 const largest = 16 * 1024 * 1024;
 
-async function send({ file, options: { name, on_conflict, encoding, columns, ignore_unknown_status, verify_addresses }, dry }: Upload) {
+async function send({ file, options: { name, on_conflict, encoding, columns, ignore_unknown_status, verify_addresses, most_suspended }, dry }: Upload) {
 	if (file.size > largest) {
 		throw { error_description: "The file is larger than 16 MB. Import it on the command line: keystone import --from FILE" };
 	}
-	return must(call.POST("/api/v1/admin/import/file", { body: { name, on_conflict, encoding, columns, ignore_unknown_status, verify_addresses, file_name: file.name, content: await base64Of(file), dry_run: dry } }));
+	return must(call.POST("/api/v1/admin/import/file", { body: { name, on_conflict, encoding, columns, ignore_unknown_status, verify_addresses, most_suspended, file_name: file.name, content: await base64Of(file), dry_run: dry } }));
 }
 
 // UploadCard imports a file, and only with the options whose preview is on the screen.
@@ -41,7 +41,8 @@ export function UploadCard() {
 	const imported = report && !report.dry_run;
 	const unknownStatus = refusal(sending.error)?.details?.some(({ field }) => field === "ignore_unknown_status");
 	const noHeader = !last && refusal(sending.error)?.details?.some(({ field }) => field === "columns");
-	const changes = report?.counts.some(({ created, updated }) => created + updated > 0);
+	const changes = report?.counts.some(({ created, updated, suspended = 0, restricted = 0 }) => created + updated + suspended + restricted > 0);
+	const { at_brake = 0, suspended = 0 } = last?.counts.find(({ kind }) => kind === "user") ?? {};
 	return (
 		<Card title="Import a file">
 			<fieldset className="fields" disabled={importing}>
@@ -92,6 +93,17 @@ export function UploadCard() {
 					checked={options.verify_addresses ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, verify_addresses: target.checked })}
+				/>
+			)}
+			{report && at_brake > 0 && <Note tone="warn">So many rows can't be read that it looks like a mistake. {at_brake} of these people keep their access. Correct the file, or choose to suspend them.</Note>}
+			{file && (at_brake > 0 || (!imported && Boolean(options.most_suspended))) && (
+				<Check
+					label="Suspend everybody whose row can't be read"
+					name="most_suspended"
+					hint="They lose access at once. If you import valid rows within 30 days, their API keys and device passwords work again."
+					checked={Boolean(options.most_suspended)}
+					disabled={importing}
+					onChange={({ target }) => preview(file, { ...options, most_suspended: target.checked ? at_brake + suspended : undefined })}
 				/>
 			)}
 			{report && <Outcome report={report} />}

@@ -31,6 +31,7 @@ const places: Record<string, [label: string, path: string]> = {
 	emails_unsent: ["See the users", "/users"],
 	feed_ending: thisSite,
 	feed_expired: thisSite,
+	import_at_brake: ["See the imports", "/imports"],
 	inactivity_ignores_sites: setting("KEYSTONE_INACTIVE_DAYS"),
 	link_down: thisSite,
 	lockout_off: setting("MAX_LOGIN_ATTEMPTS"),

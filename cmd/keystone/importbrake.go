@@ -1,0 +1,53 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/text/plural"
+)
+
+func addMostSuspendedFlag(cmd *cobra.Command) {
+	cmd.Flags().String("most-suspended", "0", "how many users may be suspended at once because their rows can't be read. "+
+		"With 0, the limit is 10% of up to 1,000 imported users, 100 of up to 2,000, and 5% above that. Suspending 3 users is then always allowed")
+}
+
+func mostSuspended(cmd *cobra.Command) (int, error) {
+	text, _ := cmd.Flags().GetString("most-suspended")
+	return cli.WholeNumber("most-suspended", text, 0, 1_000_000_000)
+}
+
+func effectsOfFile(r api.ImportFileReport) (sum api.RefusalEffects) {
+	for _, c := range r.Counts {
+		sum = sum.Plus(c.RefusalEffects)
+	}
+	return sum
+}
+
+// printRefusalEffects completes the totals, in which a refused row never counts as updated.
+func printRefusalEffects(out io.Writer, e api.RefusalEffects, dryRun bool) {
+	suspended, took := "suspended", "took"
+	if dryRun {
+		suspended, took = "would suspend", "would take"
+	}
+	if e.Suspended > 0 {
+		printWrapped(out, "", fmt.Sprintf("Unreadable rows %s %s. Import valid rows within 30 days, and their API keys and device passwords work again.",
+			suspended, plural.Count(e.Suspended, "user", "users")))
+	}
+	if e.Restricted > 0 {
+		printWrapped(out, "", fmt.Sprintf("%s %s access away, such as a role, a password or an email address.", plural.Count(e.Restricted, "refused row", "refused rows"), took))
+	}
+}
+
+// brakeError asks for a decision if users wait at the brake.
+func brakeError(e api.RefusalEffects) error {
+	if e.AtBrake == 0 {
+		return nil
+	}
+	return fmt.Errorf("so many rows are unreadable that it looks like a mistake, so %s not suspended. "+
+		"Correct the rows and run the command again. To suspend these users, add --most-suspended %d", plural.Count(e.AtBrake, "user is", "users are"), e.AtBrake+e.Suspended)
+}

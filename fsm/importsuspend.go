@@ -1,0 +1,172 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// An unreadable row suspends its user, and the next valid row ends the suspension; see ruleDoubtSuspends.
+
+func (c *ImportBatch) hasSuspensions() bool {
+	return slices.ContainsFunc(c.Users, func(u ImportedUser) bool { return u.Suspended }) ||
+		slices.ContainsFunc(c.Blocked, func(a BlockedAccount) bool { return a.AtBrake })
+}
+
+// suspends tells whether a blocked row casts a new doubt on a user of this source.
+func (c *ImportBatch) suspends(r *store.Reader, account BlockedAccount) bool {
+	if account.Kind != iam.ImportUser || account.Disabled {
+		return false
+	}
+	u, _ := r.User(account.ID)
+	rec, _ := r.Imported(iam.ImportUser, account.ID)
+	return rec.Source == c.Source && !rec.Suspended && !rec.Unreadable && u.Active && !u.Fed
+}
+
+// ApplyBrake keeps the batch from suspending anybody if the import would exceed its limit. Whatever the rows say explicitly still applies.
+// The proposer calls it, because counting a source's users is too much work for a command.
+func (c *ImportBatch) ApplyBrake(r *store.Reader, now iam.Time, dryRun bool) {
+	if r.ActiveCommands() < uint64(ruleDoubtSuspends) {
+		return
+	}
+	var doubted []*BlockedAccount
+	state, _ := r.Import(c.Source)
+	if dryRun { // the stored counts are those of the previous run
+		state = iam.Import{}
+	}
+	users := c.stillAtBrake(state)
+	for i, account := range c.Blocked {
+		if c.suspends(r, account) {
+			doubted = append(doubted, &c.Blocked[i])
+			users = append(users, account.ID)
+		}
+	}
+	if len(doubted) == 0 {
+		return
+	}
+	if len(state.AtBrake) < iam.MaxAtBrake && c.maySuspend(r, state.RecentlySuspended(now)+len(distinct(users))) {
+		return
+	}
+	for _, account := range doubted {
+		account.AtBrake = true
+	}
+}
+
+// maySuspend counts the source's users only as far as the answer needs.
+func (c *ImportBatch) maySuspend(r *store.Reader, count int) bool {
+	if c.MostSuspended > 0 {
+		return count <= c.MostSuspended
+	}
+	const page = 200
+	var after iam.ID
+	for imported := 0; count > iam.MostVanished(imported); {
+		rows := r.ImportedRows(iam.ImportUser, after, page)
+		if len(rows) == 0 {
+			return false
+		}
+		for i := range rows {
+			if rows[i].Source == c.Source {
+				imported++
+			}
+		}
+		after = rows[len(rows)-1].ID
+	}
+	return true
+}
+
+// stillAtBrake returns the users at the brake about whom this batch says nothing.
+func (c *ImportBatch) stillAtBrake(state iam.Import) []iam.ID {
+	if len(state.AtBrake) == 0 || len(state.AtBrake) >= iam.MaxAtBrake {
+		return slices.Clone(state.AtBrake)
+	}
+	told := map[ImportedKey]bool{}
+	for i := range c.Users {
+		told[ImportedKey{iam.ImportUser, c.Users[i].User.ID}] = true
+	}
+	for _, account := range c.Blocked {
+		told[account.ImportedKey] = true
+	}
+	for _, key := range c.Deleted {
+		told[key] = true
+	}
+	return slices.DeleteFunc(slices.Clone(state.AtBrake), func(id iam.ID) bool { return told[ImportedKey{iam.ImportUser, id}] })
+}
+
+// recordBrake stores what later batches and the doctor need to know about this one.
+func (b *importing) recordBrake(state *iam.Import) {
+	if b.out.Suspended > 0 {
+		state.Suspended = state.RecentlySuspended(b.m.At) + b.out.Suspended
+		state.SuspendedAt = b.m.At
+	}
+	state.AtBrake = b.batch.stillAtBrake(*state)
+	for _, account := range b.batch.Blocked {
+		if account.AtBrake && len(state.AtBrake) < iam.MaxAtBrake {
+			state.AtBrake = append(state.AtBrake, account.ID)
+		}
+	}
+}
+
+// takeBlocked applies a row that can't be read.
+func (b *importing) takeBlocked(account BlockedAccount) {
+	switch {
+	case !b.m.Has(ruleDoubtSuspends):
+		b.disableBlocked(account)
+	case account.Kind != iam.ImportUser || account.Disabled:
+		before := b.tx.Changed()
+		b.disableBlocked(account)
+		if b.tx.Changed() > before {
+			b.out.Restricted++
+		}
+	case b.batch.suspends(&b.tx.Reader, account):
+		outcome, reason := b.suspendBlocked(account)
+		b.out.Notes = append(b.out.Notes, ImportNote{Kind: account.Kind, ID: account.ID, Outcome: outcome, Field: "is_active", Reason: reason})
+	}
+	if b.m.Has(ruleDoubtSuspends) {
+		b.m.later = b.tx.Changed()-b.begun >= maxWork
+	}
+}
+
+func (b *importing) suspendBlocked(account BlockedAccount) (outcome, reason string) {
+	if account.AtBrake {
+		b.out.AtBrake++
+		return iam.ImportUnchanged, "the account would be suspended, but it still works, because too many rows are unreadable"
+	}
+	old, _ := b.tx.User(account.ID)
+	rec, _ := b.known(iam.ImportUser, account.ID)
+	u := old
+	if refusal := b.suspendUser(&u, &rec); refusal != "" {
+		return iam.ImportUnchanged, refusal
+	}
+	b.putUser(old, u, true)
+	b.remember(rec)
+	b.out.Suspended++
+	return iam.ImportUpdated, "the account is suspended until you import a valid row"
+}
+
+// suspendUser suspends a user, or says why it can't. The caller writes u and rec.
+func (b *importing) suspendUser(u *iam.User, rec *iam.Imported) (refusal string) {
+	old, _ := b.tx.User(u.ID)
+	if old.Superuser && !b.batch.Superusers {
+		return "the account would be suspended, but only a superuser or the operator may suspend a superuser"
+	}
+	if keepAnAdmin(b.tx, old, iam.User{}) != nil {
+		return "the account would be suspended, but it is the last administrator's"
+	}
+	suspend(b.tx, b.m, u, iam.DoubtOfImport)
+	rec.Suspended = true
+	return ""
+}
+
+// followSuspension suspends a user whom the source has suspended. Any other valid row ends the import's suspension.
+func (b *importing) followSuspension(u *iam.User, row ImportedUser, rec *iam.Imported) {
+	switch {
+	case row.Suspended && !rec.Suspended:
+		if refusal := b.suspendUser(u, rec); refusal != "" {
+			b.note("is_active", refusal)
+		}
+	case !row.Suspended && !b.takesRest:
+		liftSuspension(b.tx, b.m, u, iam.DoubtOfImport)
+		rec.Suspended = false
+	}
+}

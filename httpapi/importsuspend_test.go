@@ -1,0 +1,108 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// isSuspended also fails the test if the user was disabled.
+func (s *stack) isSuspended(user api.User) (suspended bool) {
+	s.t.Helper()
+	must(s.t, s.store.View(func(r *store.Reader) error {
+		u, _ := r.UserByUsername(user.Username)
+		if !u.Active {
+			s.t.Errorf("%s is disabled", user.Username)
+		}
+		suspended = u.Suspended()
+		return nil
+	}))
+	return suspended
+}
+
+func (s *stack) wantSignIn(when, user string, want bool) {
+	s.t.Helper()
+	if a := s.do(s.public, post("/auth/token", loginBody(user, password))); (a.status == 200) != want {
+		s.t.Errorf("%s, %s gets %d %s", when, user, a.status, a.body)
+	}
+}
+
+func cheapHash(t *testing.T) string {
+	t.Helper()
+	hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
+	must(t, err)
+	return string(hash)
+}
+
+func TestFileWithUnreadableDates(t *testing.T) {
+	s, hash := newStack(t), cheapHash(t)
+	ada, ben := "yes,"+hash, "yes,"+hash
+	send := func(date string, most int, totals string, want api.RefusalEffects) {
+		t.Helper()
+		var text strings.Builder
+		fmt.Fprintf(&text, "username,active,password_hash,expires_at\nada,%s,%s\nben,%s,%[2]s\n", ada, date, ben)
+		for i := range 8 {
+			fmt.Fprintf(&text, "user%d,yes,%s,%s\n", i, hash, date)
+		}
+		file := fileOf("people.csv", text.String())
+		file.MostSuspended = most
+		for _, file.DryRun = range []bool{true, false} {
+			if got := s.upload(file, totals).Counts[0].RefusalEffects; got != want {
+				t.Errorf("%s, dry run %t: %+v, want %+v", date, file.DryRun, got, want)
+			}
+		}
+		if state := get[api.ImportState](s, fetch("/admin/imports/file-people").as(s.admin.AccessToken)); state.AtBrake != want.AtBrake {
+			t.Errorf("%s: %+v", date, state)
+		}
+	}
+	send("2999-12-31", 0, "user +10 ~0 =0 !0", api.RefusalEffects{})
+
+	ada, ben = "no,"+hash, "yes,!"
+	send("12/31/2999", 0, "user +0 ~0 =0 !10", api.RefusalEffects{Restricted: 2, AtBrake: 9})
+	s.wantSignIn("at the brake", "user0", true)
+	s.wantSignIn("disabled at the brake", "ada", false)
+	s.wantSignIn("without a password at the brake", "ben", false)
+
+	send("12/31/2999", 9, "user +0 ~0 =0 !10", api.RefusalEffects{Suspended: 9})
+	s.wantSignIn("after the decision", "user0", false)
+
+	send("2999-12-31", 0, "user +0 ~9 =1 !0", api.RefusalEffects{})
+	s.wantSignIn("after the correction", "user0", true)
+	must(t, s.store.Check())
+}
+
+func TestFileRemovesAPassword(t *testing.T) {
+	s, hash := newStack(t), cheapHash(t)
+	for user, form := range map[string]string{
+		"ada": "username,password_hash\nada,%s\n",
+		"ben": "username,password\nben,%s\n",
+		"cem": "cem:%s\n",
+		"dan": "dn: uid=dan\nuid: dan\nuserPassword: {CRYPT}%s\n",
+	} {
+		s.upload(fileOf(user, fmt.Sprintf(form, hash)), oneCreated)
+		for _, value := range []string{"!", hash, "*", hash, "!!", hash} {
+			s.upload(fileOf(user, fmt.Sprintf(form, value)), oneUpdated)
+			s.wantSignIn("with "+value, user, value == hash)
+		}
+	}
+}
+
+func TestRefusedRowChangesNoAttribute(t *testing.T) {
+	const header = "username,email,login_shell,attributes.allowed_login_name\n"
+	s := newStack(t)
+	s.upload(fileOf("others.csv", "username,email\nzora,zora@example.org\n"), oneCreated)
+	s.upload(fileOf("people.csv", header+"mira,mira@example.org,/sbin/nologin,\n"), oneCreated)
+	s.upload(fileOf("people.csv", header+"mira,zora@example.org,/bin/bash,root\n"), oneRefused)
+	if u := s.imported("mira"); u.Email != "" || fmt.Sprint(u.Attributes) != "map[loginShell:/sbin/nologin]" {
+		t.Errorf("after the refusal: %+v", u)
+	}
+	s.upload(fileOf("people.csv", header+"mira,mira@example.org,/bin/bash,root\n"), oneUpdated)
+	if u := s.imported("mira"); u.Email != "mira@example.org" || fmt.Sprint(u.Attributes) != "map[allowed_login_name:root]" {
+		t.Errorf("after the correction: %+v", u)
+	}
+}
