@@ -16,8 +16,9 @@ func TestPromises(t *testing.T) {
 	t.Run("programs", func(t *testing.T) { testProgramsKeepWorking(t, program) })
 	t.Run("next recording", func(t *testing.T) { testNextRecording(t, program) })
 	t.Run("data", func(t *testing.T) {
+		withClock := buildWithClock(t)
 		for _, r := range release.All() {
-			d := recordedData{r, program, decode[facts](t, readFile(t, fixture(r, "facts.json.gz")))}
+			d := recordedData{r, withClock, decode[facts](t, readFile(t, fixture(r, "facts.json.gz")))}
 			tests := map[string]func(*testing.T){
 				"folder": d.testFolder, "log": d.testLog, "recover": d.testRecover, "backup": d.testBackup, "export": d.testExport,
 			}

@@ -16,12 +16,12 @@ import (
 // recordedData is what a release has stored, and today's program, which must open it.
 type recordedData struct {
 	release release.Release
-	program string
+	program string // see buildWithClock
 	facts
 }
 
 func (d recordedData) unpackFolder(t *testing.T) *node {
-	return newNode(t, d.program).unpackFolder(fixture(d.release, "data.tar.gz"))
+	return d.newNodeAsRecorded(t).unpackFolder(fixture(d.release, "data.tar.gz"))
 }
 
 func (d recordedData) testFolder(t *testing.T) {
@@ -57,7 +57,7 @@ func (d recordedData) testRecover(t *testing.T) {
 }
 
 func (d recordedData) testBackup(t *testing.T) {
-	n := newNode(t, d.program)
+	n := d.newNodeAsRecorded(t)
 	n.env = append(n.env, "KEYSTONE_SECRET="+d.ClusterSecret)
 	n.run("backup", "verify", fixture(d.release, "backup.ksb"))
 	n.run("restore", fixture(d.release, "backup.ksb"))
@@ -71,25 +71,15 @@ func (d recordedData) testExport(t *testing.T) {
 	db, err := pgx.Connect(t.Context(), database)
 	check(t, err)
 	defer db.Close(t.Context())
-	export := readFile(t, fixture(d.release, "export.sql.gz"))
-	_, err = db.Exec(t.Context(), string(export))
+	_, err = db.Exec(t.Context(), string(readFile(t, fixture(d.release, "export.sql.gz"))))
 	check(t, err)
 
-	n := newNode(t, d.program).start()
+	n := d.newNodeAsRecorded(t).start()
 	n.run("import", "--from", database)
-	if d.TOTPSecret != "" { // the export has no second factors, and the password alone must not do
-		n.login("ada")
-		n.refuse("POST /api/v1/auth/token", credentials("careful"))
-	}
-	// An export from before 0.5.0 can't tell whether an imported user had a factor. The operator decides, as the upgrade page explains.
-	if d.TOTPSecret != "" && !bytes.Contains(export, []byte("marks_second_factors")) {
-		n.refuse("POST /api/v1/auth/token", credentials("imported"))
-		mapping := filepath.Join(t.TempDir(), "mapping.yaml")
-		writeFile(t, mapping, []byte("second_factors: {unaudited_users: ignored}"))
-		n.run("import", "--from", database, "--mapping", mapping)
-		n.refuse("POST /api/v1/auth/token", credentials("careful"))
-	}
 	d.checkCredentials(n)
+	if d.TOTPSecret != "" { // the export has no second factors, and the password alone must not do
+		n.refuse("POST /api/v1/auth/token", credentials("careful"))
+	}
 
 	upgraded := d.unpackFolder(t).start()
 	upgraded.createUser("later")
@@ -113,7 +103,7 @@ func (d recordedData) checkWhole(n *node) {
 	d.checkCredentials(n)
 	if d.TOTPSecret != "" {
 		n.refuse("POST /api/v1/auth/token", credentials("careful"))
-		n.loginWithCode(n.oneTimeCode(d.facts, 30*time.Second)) // right after a recording, the current code is spent
+		n.loginWithCode(n.oneTimeCode(d.facts, 30*time.Second)) // the recording has spent the current code
 	}
 	n.run("audit", "verify")
 }

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/internal/test/testport"
 	"github.com/keystone-auth/keystone/internal/test/testprocess"
@@ -33,6 +34,7 @@ type node struct {
 	*testing.T
 	program, data, url string
 	env                []string
+	clockBehind        time.Duration // see buildWithClock
 	process            *testprocess.Process
 }
 
@@ -58,6 +60,9 @@ func newNode(t *testing.T, program string) *node {
 func (n *node) command(args ...string) *exec.Cmd {
 	cmd := exec.Command(n.program, args...)
 	cmd.Env, cmd.Stderr = append([]string{"TMPDIR=" + os.TempDir(), "GOGC=" + os.Getenv("GOGC")}, n.env...), new(bytes.Buffer)
+	if n.clockBehind != 0 {
+		cmd.Env = append(cmd.Env, "KEYSTONE_TEST_CLOCK_BEHIND="+n.clockBehind.String())
+	}
 	return cmd
 }
 

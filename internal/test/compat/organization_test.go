@@ -6,36 +6,17 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/keystone-auth/keystone/internal/crypto/secret"
-	"github.com/keystone-auth/keystone/internal/iam"
-	server "github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
 func (d recordedData) unpackSite(t *testing.T) *node {
-	return newNode(t, d.program).unpackFolder(fixture(d.release, "site.tar.gz"))
-}
-
-// startAsRecorded runs today's node inside the test, with a clock that goes on from the end of the recording. API keys, links and
-// feeds expire, and would otherwise be tested only for some weeks.
-func (d recordedData) startAsRecorded(n *node) *node {
-	shared, err := secret.ParseClusterSecret(n.clusterSecret())
-	check(n.T, err)
-	name := decode[object](n.T, readFile(n.T, filepath.Join(n.data, "cluster.json")))["name"].(string)
-	age := time.Since(d.StoppedAt)
-	testcluster.StartWith(n.T, 1, func(c *server.Config) {
-		c.Name, c.DataDir, c.Secret, c.HTTP = name, n.data, shared, strings.Replace(n.url, "http://localhost", "127.0.0.1", 1)
-		c.Now = func() iam.Time { return iam.Time(time.Now().Add(-age).UnixMicro()) }
-	})
-	return n
+	return d.newNodeAsRecorded(t).unpackFolder(fixture(d.release, "site.tar.gz"))
 }
 
 // testOrganization uses the recorded groups, claim mappings, API keys and invitation.
 func (d recordedData) testOrganization(t *testing.T) {
-	n := d.startAsRecorded(d.unpackFolder(t))
+	n := d.unpackFolder(t).start()
 	n.checkLogbook()
 	n.call(d.PersonalKey, "GET /api/v1/auth/verify?scope=read:files", "")
 	n.call(d.ServiceKey, "GET /api/v1/auth/verify?scope=read:files", "")
@@ -71,7 +52,10 @@ func (d recordedData) testApplyFile(t *testing.T) {
 
 // testSite upgrades the site and its center, imports the files that were on their way, and carries new ones.
 func (d recordedData) testSite(t *testing.T) {
-	center, ship := d.startAsRecorded(d.unpackFolder(t)), d.startAsRecorded(d.unpackSite(t))
+	center, ship := d.unpackFolder(t), d.unpackSite(t)
+	ship.clockBehind = center.clockBehind
+	center.start()
+	ship.start()
 	ship.login("captain")
 	ship.checkLogbook()
 	ship.refuse("POST /api/v1/auth/token", credentials("ada"))

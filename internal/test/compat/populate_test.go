@@ -255,7 +255,7 @@ func populateFormerCrew(n, ship *node) {
 }
 
 func (n *node) oneTimeCode(f facts, ahead time.Duration) string {
-	code, err := totp.GenerateCode(f.TOTPSecret, time.Now().Add(ahead))
+	code, err := totp.GenerateCode(f.TOTPSecret, time.Now().Add(ahead-n.clockBehind))
 	check(n.T, err)
 	return code
 }
