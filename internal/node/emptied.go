@@ -72,8 +72,7 @@ func (n *Node) recreateFilesIfEmptied() (err error) {
 		err = store.Recreate(n.folder.statePath())
 	}
 	if err == nil {
-		err = errors.Join(cluster.RecreateLog(n.folder.path, n.config.Name, applied), os.RemoveAll(n.folder.snapshotPath()),
-			os.RemoveAll(n.folder.join(connectionsName)), n.eraseLocalCopies())
+		err = errors.Join(cluster.RecreateLog(n.folder.path, n.config.Name, applied), n.eraseCopies())
 	}
 	if err == nil {
 		err = atomicfile.WritePrivate(n.folder.join(emptiedName), []byte(emptiedMark(center)))
@@ -86,4 +85,12 @@ func (n *Node) recreateFilesIfEmptied() (err error) {
 	}
 	n.store, err = store.Open(n.folder.statePath())
 	return err
+}
+
+// eraseCopies deletes everything besides the state file and the log that can hold the center's data.
+func (n *Node) eraseCopies() (err error) {
+	for _, name := range append(n.oldCopies(), snapshotName, connectionsName) {
+		err = errors.Join(err, os.RemoveAll(n.folder.join(name)))
+	}
+	return errors.Join(err, n.eraseLocalCopies(), store.SyncDir(n.folder.path))
 }

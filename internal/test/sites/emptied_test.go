@@ -2,6 +2,9 @@ package sites_test
 
 import (
 	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
@@ -21,6 +24,12 @@ func TestLastFeedEmptiesTheSiteAndItsFiles(t *testing.T) {
 			u, _ := r.UserByUsername("noortje")
 			fed = append(fed, []byte(u.PasswordHash))
 		})
+	}
+	for _, name := range []string{"before-recovery-20200102T030405Z", "damaged-20200102T030405.000Z"} {
+		folder := filepath.Join(s.Nodes[0].Dir, name)
+		if err := errors.Join(os.Mkdir(folder, 0o700), os.WriteFile(filepath.Join(folder, "state.db"), fed[0], 0o600)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	f.setCrew("noortje", false)
 	f.carry(s)
