@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 	"time"
 
@@ -141,13 +140,7 @@ func (n *Node) awaitState(ctx context.Context) error {
 
 // findLenders returns the other nodes that answer, and whether one of them leads.
 func (n *Node) findLenders(ctx context.Context) (peers []target, led bool, err error) {
-	addresses := n.seeds()
-	for _, m := range n.self.dir.now().Members {
-		if m.Name != n.config.Name && !slices.Contains(addresses, m.Address) {
-			addresses = append(addresses, m.Address)
-		}
-	}
-	for _, g := range n.greetAddresses(ctx, addresses) {
+	for _, g := range n.greetAddresses(ctx, n.knownAddresses()) {
 		if err := n.stranger(g.address, g.err); errors.Is(err, errReplaced) {
 			return nil, false, err
 		}

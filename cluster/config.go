@@ -45,6 +45,9 @@ type Config struct {
 	Secret   secret.ClusterSecret
 	Previous []secret.ClusterSecret // also trusted, while the secret is being changed
 
+	// CheckSecret returns an error if the state needs a secret that this node lacks. It may be nil.
+	CheckSecret func() error
+
 	FSM       *fsm.FSM
 	Snapshots *fsm.Snapshots
 	Logger    *slog.Logger

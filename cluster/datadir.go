@@ -36,6 +36,10 @@ type location struct {
 	// Replaces is the cluster from which this one was recovered without its other nodes. These are told so if they
 	// come back.
 	Replaces string `json:"replaces,omitempty"`
+	// Recoveries lets this node stop the nodes that any earlier recovery left behind.
+	Recoveries recoveries `json:"recoveries,omitzero"`
+	// Replaying is set from when this node joins or heals until it has caught up. See secrets.go.
+	Replaying bool `json:"replaying,omitempty"`
 	// Members are the latest that this node knows of. They are for decisions that come before Raft runs.
 	Members []Member `json:"members,omitempty"`
 	Healing *healing `json:"healing,omitempty"`

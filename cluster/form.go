@@ -48,6 +48,10 @@ type introduction struct {
 	Member    bool     `cbor:"8,keyasint,omitempty"` // its configuration includes the caller
 	Leader    string   `cbor:"9,keyasint,omitempty"` // the node id of the leader that it follows
 	Members   []server `cbor:"20,keyasint,omitempty"`
+
+	Replaces   string     `cbor:"810,keyasint,omitempty"` // see location
+	Recoveries recoveries `cbor:"811,keyasint,omitempty"`
+	RestoredAt uint64     `cbor:"812,keyasint,omitempty"` // the first log index after the cluster's last restore
 }
 
 // self is what a node knows about itself while it looks for its cluster.
@@ -58,7 +62,6 @@ type self struct {
 	dir       *dataDir
 	identity  *identity
 	members   *members
-	secrets   []string // fingerprints of the accepted cluster secrets, the current one first
 	// dispute is a configuration conflict found in another node's greeting. That node stops when it reads the reply, so this node would
 	// otherwise wait for it forever.
 	dispute atomic.Pointer[error]
@@ -90,6 +93,10 @@ func (s *self) introduce(_ context.Context, from caller, g greeting) (introducti
 	if !forming {
 		p := s.dir.now()
 		i.ClusterID, i.Founders = p.ClusterID, p.Initial
+		i.Replaces, i.Recoveries = p.Replaces, p.Recoveries
+		if !i.Member {
+			i.RestoredAt = s.restoredAt()
+		}
 		for _, m := range s.members.servers() {
 			i.Members = append(i.Members, server{ID: string(m.ID), Address: string(m.Address)})
 		}
@@ -293,10 +300,15 @@ func (f *bootstrapper) enter(ctx context.Context, formed introduction) error {
 		return f.begin(formed.ClusterID, formed.Founders)
 	}
 	// The members dial this node as soon as it is added, so it has to be one of their cluster before.
-	if err := f.dir.adopt(formed.ClusterID, nil); err != nil {
+	if err := f.dir.change(func(p *location) {
+		p.ClusterID, p.Initial = formed.ClusterID, nil
+		p.Replaces, p.Recoveries = formed.Replaces, formed.Recoveries
+		p.Replaying = true
+	}); err != nil {
 		return err
 	}
 	f.identity.adopt(formed.ClusterID)
+	f.identity.inherit(f.dir.now())
 	if err := f.open(nil); err != nil {
 		return err
 	}

@@ -45,9 +45,10 @@ type Gathered struct {
 	StateDamaged        bool
 	IntactNodes         []string // the members whose own log and state file are among the sources, undamaged
 
-	states []stateCopy
-	logs   []*logCopy
-	runs   []logRun // in order
+	recoveries recoveries // that came before this one
+	states     []stateCopy
+	logs       []*logCopy
+	runs       []logRun // in order
 }
 
 // entryID names a log entry. Logs that share an entry also agree on all entries before it.

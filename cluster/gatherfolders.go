@@ -67,6 +67,7 @@ func (g *Gathered) addNode(folder, stateName string) error {
 			continue
 		}
 		found = true
+		g.recoveries = g.recoveries.with(p.Recoveries)
 		damaged := len(g.Damaged)
 		if err := g.addFiles(path, stateName, path == folder); err != nil {
 			return err

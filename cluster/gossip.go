@@ -13,7 +13,6 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -44,8 +43,7 @@ type gossipConfig struct {
 	nodeID    string
 	clusterID string
 	self      hint
-	secret    secret.ClusterSecret
-	previous  []secret.ClusterSecret
+	keys      *memberlist.Keyring
 	probe     time.Duration
 	closed    <-chan struct{}
 	logger    *slog.Logger
@@ -53,20 +51,12 @@ type gossipConfig struct {
 
 // startGossip starts memberlist. It never closes c.packets, so that the node can retry after an error.
 func startGossip(c gossipConfig) (*gossip, error) {
-	keys := [][]byte{c.secret.GossipKey()}
-	for _, s := range c.previous {
-		keys = append(keys, s.GossipKey())
-	}
-	ring, err := memberlist.NewKeyring(keys, keys[0])
-	if err != nil {
-		return nil, fmt.Errorf("the gossip keys are not usable: %w", err)
-	}
 	config := memberlist.DefaultLANConfig()
 	config.Name = c.nodeID
 	config.Label = c.clusterID
 	transport := newGossipTransport(c.mux, c.packets, c.advertise)
 	config.Transport = transport
-	config.Keyring = ring
+	config.Keyring = c.keys
 	config.Delegate = gossipDelegate{store.Encode(c.self)}
 	heard := &directory{alive: map[string]hint{}}
 	config.Events = heard

@@ -66,7 +66,7 @@ func SetAside(c Config, statePath string) (kept string, err error) {
 		return "", cannotMove(err)
 	}
 	return kept, d.write(location{
-		Format: placeFormat, NodeID: newNodeID(old.Name), Name: old.Name, NoVote: old.NoVote, Replaces: old.Replaces, Healing: next,
+		Format: placeFormat, NodeID: newNodeID(old.Name), Name: old.Name, NoVote: old.NoVote, Replaces: old.Replaces, Recoveries: old.Recoveries, Healing: next,
 	})
 }
 

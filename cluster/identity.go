@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"math/big"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -53,20 +54,22 @@ func (e *otherClusterError) Unwrap() error { return errOtherCluster }
 type caller struct {
 	clusterID string // empty while it has none
 	nodeID    string
-	replaces  string // the cluster in whose place this one came, if it was recovered from it
+	issuer    *x509.Certificate // the authority of the secret that it used
 }
 
 // identity holds this node's certificate and the authorities that it trusts.
 type identity struct {
-	nodeID    string
-	authority authority
-	trusted   *x509.CertPool
-	members   *members
-
-	replaces string // see location.Replaces
+	nodeID  string
+	members *members
 
 	mu        sync.Mutex
+	secrets   []secret.ClusterSecret // the current one first
+	authority authority              // of the current secret
+	trusted   *x509.CertPool
+	issuers   []*x509.Certificate // the content of trusted
 	clusterID string
+	replaces  string   // see location.Replaces
+	notices   []string // see recoveries
 	leaf      *tls.Certificate
 }
 
@@ -77,18 +80,41 @@ type authority struct {
 }
 
 func newIdentity(nodeID, clusterID, replaces string, current secret.ClusterSecret, previous []secret.ClusterSecret, m *members) (*identity, error) {
-	id := &identity{nodeID: nodeID, clusterID: clusterID, replaces: replaces, members: m, trusted: x509.NewCertPool()}
-	for i, s := range append([]secret.ClusterSecret{current}, previous...) {
-		a, err := newAuthority(s.CAKey())
-		if err != nil {
-			return nil, err
+	id := &identity{nodeID: nodeID, clusterID: clusterID, replaces: replaces, members: m}
+	return id, id.useSecrets(append([]secret.ClusterSecret{current}, previous...))
+}
+
+// useSecrets makes new connections present the first secret, and accept all of them.
+func (id *identity) useSecrets(secrets []secret.ClusterSecret) error {
+	authorities := make([]authority, len(secrets))
+	for i, s := range secrets {
+		var err error
+		if authorities[i], err = newAuthority(s.CAKey()); err != nil {
+			return err
 		}
-		if i == 0 {
-			id.authority = a
-		}
-		id.trusted.AddCert(a.certificate)
 	}
-	return id, nil
+	id.mu.Lock()
+	defer id.mu.Unlock()
+	id.secrets = secrets
+	id.authority, id.leaf = authorities[0], nil
+	id.trusted, id.issuers = x509.NewCertPool(), nil
+	for _, a := range authorities {
+		id.trusted.AddCert(a.certificate)
+		id.issuers = append(id.issuers, a.certificate)
+	}
+	return nil
+}
+
+func (id *identity) heldSecrets() []secret.ClusterSecret {
+	id.mu.Lock()
+	defer id.mu.Unlock()
+	return id.secrets
+}
+
+func (id *identity) trust() (*x509.CertPool, []*x509.Certificate) {
+	id.mu.Lock()
+	defer id.mu.Unlock()
+	return id.trusted, id.issuers
 }
 
 // newAuthority is deterministic: fixed serial, fixed times, and Ed25519 signs without randomness.
@@ -146,9 +172,11 @@ func (id *identity) signLocked() (*tls.Certificate, error) {
 		return nil, err
 	}
 	name := &url.URL{Scheme: "keystone", Host: id.clusterID, Path: "/node/" + id.nodeID}
+	query := url.Values{"notice": id.notices}
 	if id.replaces != "" {
-		name.RawQuery = url.Values{"replaces": {id.replaces}}.Encode()
+		query.Set("replaces", id.replaces)
 	}
+	name.RawQuery = query.Encode()
 	template := &x509.Certificate{
 		SerialNumber: serial,
 		Subject:      pkix.Name{CommonName: "Keystone node"},
@@ -187,8 +215,13 @@ func (id *identity) identify(state tls.ConnectionState) (caller, error) {
 		return caller{}, errors.New("it presents no certificate")
 	}
 	leaf := state.PeerCertificates[0]
+	ours := id.cluster()
+	trusted, issuers := id.trust()
+	if successor := findSuccessor(leaf, ours, issuers); successor != "" {
+		return caller{}, &otherClusterError{successor, true}
+	}
 	// Nodes of release 0.4.0 and earlier date their leaves by their own clocks.
-	_, err := leaf.Verify(x509.VerifyOptions{Roots: id.trusted, CurrentTime: leaf.NotAfter, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	chains, err := leaf.Verify(x509.VerifyOptions{Roots: trusted, CurrentTime: leaf.NotAfter, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	var unknown x509.UnknownAuthorityError
 	if errors.As(err, &unknown) {
 		return caller{}, errForeignSecret
@@ -203,16 +236,22 @@ func (id *identity) identify(state tls.ConnectionState) (caller, error) {
 	if !found || nodeID == "" {
 		return caller{}, errors.New("that node's certificate contains no node ID")
 	}
-	return caller{clusterID: leaf.URIs[0].Host, nodeID: nodeID, replaces: leaf.URIs[0].Query().Get("replaces")}, nil
+	if ours != "" && leaf.URIs[0].Query().Get("replaces") == ours { // release 0.5.0 and earlier sign no notice
+		return caller{}, &otherClusterError{leaf.URIs[0].Host, true}
+	}
+	return caller{clusterID: leaf.URIs[0].Host, nodeID: nodeID, issuer: chains[0][len(chains[0])-1]}, nil
 }
 
 // check decides whether a peer may use a protocol. Nodes of other clusters never may. Non-members with the cluster secret may use only
 // RPC, which they need in order to join. Each RPC route then checks access again.
 func (id *identity) check(c caller, protocol string) error {
 	ours := id.cluster()
+	_, issuers := id.trust()
 	switch {
+	case !slices.ContainsFunc(issuers, c.issuer.Equal): // a connection must not outlive its secret
+		return errForeignSecret
 	case ours != "" && c.clusterID != "" && c.clusterID != ours:
-		return &otherClusterError{c.clusterID, c.replaces == ours}
+		return &otherClusterError{theirs: c.clusterID}
 	case protocol != protocolRPC && !id.isMember(c):
 		return errNoMember
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -50,34 +51,35 @@ func (n *Node) resume(ctx context.Context) error {
 func (n *Node) strangers(ctx context.Context) error {
 	strange, own := 0, 0
 	var sentence error
-	answers := n.greetSeeds(ctx)
-	for _, a := range answers {
+	seeds := n.seeds()
+	for _, a := range n.greetAddresses(ctx, n.knownAddresses()) {
+		if err := n.checkSuccessor(a); err != nil {
+			return err
+		}
 		if a.err == nil {
 			own++
 			continue
 		}
 		err := n.stranger(a.address, a.err)
-		if errors.Is(err, errReplaced) {
-			return err
-		}
-		if err != nil && !n.isLeftBehind(a.err) {
+		if err != nil && slices.Contains(seeds, a.address) && !n.isLeftBehind(a) {
 			strange++
 			sentence = err
 			n.config.Logger.Warn("a node of another cluster answers", "error", err,
 				"detail", "This node found the other node at one of the addresses that it contacts when it starts.")
 		}
 	}
-	if own == 0 && 2*strange > len(answers) {
+	if own == 0 && 2*strange > len(seeds) {
 		return sentence
 	}
 	return nil
 }
 
-// isLeftBehind tells whether err is about a node of the cluster from which this one was recovered. Such nodes are expected
+// isLeftBehind tells whether the answer is from a node of the cluster from which this one was recovered. Such nodes are expected
 // at the old addresses, and are no sign of a wrong data folder.
-func (n *Node) isLeftBehind(err error) bool {
+func (n *Node) isLeftBehind(a greeted) bool {
+	p := n.self.dir.now()
 	var other *otherClusterError
-	return errors.As(err, &other) && other.theirs == n.self.identity.replaces
+	return slices.Contains(p.Recoveries.LeftBehind, a.address) || (errors.As(a.err, &other) && other.theirs == p.Replaces)
 }
 
 // errReplaced begins the sentence for a node that was left behind when its cluster was recovered. With its data it would
@@ -155,6 +157,8 @@ func (n *Node) location(ctx context.Context) (out bool, err error) {
 		// This node was admitted but has no log yet, or the leader that admitted it lost the leadership just then.
 		_, _ = n.bootstrapper.askToJoin(ctx)
 		return false, nil
+	case !member && n.self.dir.now().Replaying: // the memberships in old entries don't have this node yet
+		return n.leftOut(ctx)
 	case !member:
 		return true, nil
 	case moved && n.members.leads():
@@ -202,7 +206,7 @@ func (n *Node) leftOut(ctx context.Context) (out bool, err error) {
 func (n *Node) WaitReady(ctx context.Context) error {
 	for {
 		if n.caughtUp(ctx) {
-			return nil
+			return n.finishReplay()
 		}
 		select {
 		case <-n.failed:

@@ -101,6 +101,37 @@ func (n *Node) seeds() (addresses []string) {
 	return addresses
 }
 
+// knownAddresses are the seeds, and the last known addresses of the other members.
+func (n *Node) knownAddresses() []string {
+	addresses := n.seeds()
+	for _, m := range n.self.dir.now().Members {
+		if m.Name != n.config.Name && m.Address != n.self.advertise && !slices.Contains(addresses, m.Address) {
+			addresses = append(addresses, m.Address)
+		}
+	}
+	return addresses
+}
+
+// retriesPerSearch is the pause between two searches for missing members, in units of Timings.Retry.
+const retriesPerSearch = 4
+
+// searchMissingMembers greets all known addresses for as long as a member is missing, even if the cluster works without it. That member may
+// have moved and know none of the new addresses, or a backup may have been restored in its place.
+func (n *Node) searchMissingMembers(ctx context.Context) {
+	isMissing := func(id string) bool { return id != n.self.nodeID && !n.gossips(id) }
+	for waitFor(ctx, retriesPerSearch*n.config.Timings.Retry) {
+		if !n.self.dir.now().Joined || !slices.ContainsFunc(n.Members(), isMissing) {
+			continue
+		}
+		for _, answer := range n.greetAddresses(ctx, n.knownAddresses()) {
+			if err := n.checkSuccessor(answer); err != nil {
+				n.fail(err)
+				return
+			}
+		}
+	}
+}
+
 // settlePause gives raft time to finish processing a follower's response.
 const settlePause = 100 * time.Millisecond
 

@@ -84,3 +84,25 @@ func TestAddressesAreSwapped(t *testing.T) {
 		}
 	})
 }
+
+// TestFirstNodeMovesLast starts the node that knows no other address when the others already work without it.
+func TestFirstNodeMovesLast(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		nodes := three(t, []int{0, 1, 2})
+		nodes[0].put("kept")
+		after := peers(t, 3)
+		for i, n := range nodes {
+			n.stop()
+			n.conf.Bind, n.conf.Initial = after[i].Address, nil
+			n.conf.Join = []string{after[0].Address}
+		}
+		nodes[2].conf.Join = append(nodes[2].conf.Join, after[1].Address)
+		nodes[1], nodes[2] = start(t, nodes[1].conf), start(t, nodes[2].conf)
+		for _, n := range nodes[1:] {
+			testwait.Until(t, "the majority has saved its addresses", func() bool { return knows(t, n, nodes[1:]) })
+		}
+		nodes[0] = start(t, nodes[0].conf)
+		nodes[0].ready()
+		nodes[0].put("after")
+	})
+}

@@ -47,6 +47,7 @@ type mux struct {
 	ctx        context.Context // ends with the mux
 	cancel     context.CancelFunc
 	running    sync.WaitGroup
+	successors chan successorContact  // handshakes that showed that this cluster was recovered elsewhere
 	emptyNode  atomic.Pointer[string] // a member's address at which a node without a cluster has answered
 
 	mu   sync.Mutex
@@ -56,6 +57,7 @@ type mux struct {
 func newMux(l net.Listener, id *identity, dial dialFunc, logger *slog.Logger) *mux {
 	m := newDialer(id, dial, logger)
 	m.listener = l
+	m.successors = make(chan successorContact, 1)
 	for _, protocol := range protocols {
 		m.queues[protocol] = &queue{address: l.Addr(), conns: make(chan net.Conn), done: make(chan struct{})}
 	}
@@ -102,6 +104,8 @@ func (m *mux) receive(raw net.Conn) {
 	conn, err := m.handshake(raw)
 	<-m.handshakes
 	if err != nil {
+		host, _, _ := net.SplitHostPort(raw.RemoteAddr().String())
+		m.noteSuccessor(net.JoinHostPort(host, "PORT"), err) // the source port is not its cluster port
 		m.logger.Debug("refused a connection to the cluster port", "from", raw.RemoteAddr(), "error", err)
 		_ = raw.Close()
 		return
@@ -192,6 +196,7 @@ func (m *mux) connect(ctx context.Context, protocol, address, wanted string) (*p
 	}))
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()
+		m.noteSuccessor(address, err)
 		if isOtherPort(err) {
 			return nil, fmt.Errorf("%s does not seem to be the cluster port of a node, which is 7400 unless you chose another port: %w", address, err)
 		}

@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/raft"
 
 	"github.com/keystone-auth/keystone/fsm"
-	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -47,6 +47,7 @@ type Node struct {
 	recent       atomic.Pointer[recentLog] // nil before raft runs
 	disk         *disk
 	packets      net.PacketConn
+	gossipKeys   *memberlist.Keyring
 	started      iam.Time
 	clockOffset  atomic.Int64  // see ClockOffset
 	uncompared   atomic.Uint64 // the index that compareHistory has yet to ask about; 0: none
@@ -81,6 +82,9 @@ func Start(_ context.Context, c Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := dir.checkNotReplaced(); err != nil {
+		return nil, err
+	}
 	log, err := openLog(dir.logFile())
 	if err != nil {
 		return nil, err
@@ -100,6 +104,9 @@ func Start(_ context.Context, c Config) (*Node, error) {
 	n.running.Go(func() { n.checkup.run(n.ctx) })
 	n.running.Go(func() { n.watchdog.run(n.ctx) })
 	n.running.Go(n.sweepCallers)
+	n.running.Go(func() { n.stopWhenReplaced(n.ctx) })
+	n.running.Go(func() { n.notifyLeftBehind(n.ctx) })
+	n.running.Go(func() { n.searchMissingMembers(n.ctx) })
 	return n, nil
 }
 
@@ -111,9 +118,17 @@ func newNode(c Config, dir *dataDir, log *raftLog) (*Node, error) {
 	if err := checkStateFitsLog(&c, p, log); err != nil {
 		return nil, err
 	}
+	if err := c.checkSecretAtStart(dir); err != nil {
+		return nil, err
+	}
 	m := &members{resuming: p.Joined}
 	id, err := newIdentity(p.NodeID, p.ClusterID, p.Replaces, c.Secret, c.Previous, m)
 	if err != nil {
+		return nil, err
+	}
+	id.inherit(p)
+	gossipKeys := new(memberlist.Keyring)
+	if err := setGossipKeys(gossipKeys, id.heldSecrets()); err != nil {
 		return nil, err
 	}
 	listener, packets, err := c.listen()
@@ -126,7 +141,7 @@ func newNode(c Config, dir *dataDir, log *raftLog) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		config: c, members: m, log: log, packets: packets, started: c.Now(),
+		config: c, members: m, log: log, packets: packets, gossipKeys: gossipKeys, started: c.Now(),
 		closed: make(chan struct{}), failed: make(chan struct{}),
 		raftEnded: make(chan struct{}), leadEnded: make(chan struct{}),
 	}
@@ -136,9 +151,6 @@ func newNode(c Config, dir *dataDir, log *raftLog) (*Node, error) {
 	_ = removeNewLog(log.path) // CompactLog tries again, and reports a failure
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.self = &self{config: &n.config, advertise: advertise, nodeID: p.NodeID, dir: dir, identity: id, members: m}
-	for _, s := range append([]secret.ClusterSecret{c.Secret}, c.Previous...) {
-		n.self.secrets = append(n.self.secrets, s.Fingerprint())
-	}
 	n.mux = newMux(listener, id, c.Dial, c.Logger)
 	n.wire()
 	return n, nil
@@ -268,8 +280,8 @@ func (n *Node) chat(ctx context.Context) *gossip {
 		g, err = startGossip(gossipConfig{
 			mux: n.mux, packets: n.packets, advertise: n.self.advertise,
 			nodeID: n.self.nodeID, clusterID: n.self.identity.cluster(),
-			self:   hint{Name: c.Name, HTTP: c.HTTPAddress, Version: c.Version, NonVoter: !n.self.wantsVote(), Address: n.self.advertise},
-			secret: c.Secret, previous: c.Previous, probe: c.Timings.GossipProbe, closed: n.closed, logger: c.Logger,
+			self: hint{Name: c.Name, HTTP: c.HTTPAddress, Version: c.Version, NonVoter: !n.self.wantsVote(), Address: n.self.advertise},
+			keys: n.gossipKeys, probe: c.Timings.GossipProbe, closed: n.closed, logger: c.Logger,
 		})
 	}
 	if err != nil {
@@ -307,7 +319,10 @@ func (n *Node) barrier(ctx context.Context) error {
 		return errNotLeader
 	}
 	defer n.commits.committed()
-	return n.watchdog.awaitEntry(ctx, r.Barrier(0))
+	if err := n.watchdog.awaitEntry(ctx, r.Barrier(0)); err != nil {
+		return err
+	}
+	return n.requireSecret()
 }
 
 func (n *Node) isFounder(name string) bool {
@@ -333,6 +348,7 @@ func (n *Node) gossips(nodeID string) bool {
 // fail tells the operator, once, why this node cannot go on.
 func (n *Node) fail(err error) {
 	n.failedOnce.Do(func() {
+		n.rememberIfReplaced(err)
 		n.failure = err
 		close(n.failed)
 		go n.config.Fatal(err)

@@ -16,6 +16,7 @@ import (
 type Seed struct {
 	clusterID, name, nodeID, address string
 	replaces                         string
+	recoveries                       recoveries
 }
 
 // NewSeed creates a new node id, even for an existing cluster: under the id of a lost node, this node could vote twice.
@@ -113,6 +114,6 @@ func (s Seed) settle(folder string, begin func(*raftLog) error, state func() err
 	}
 	return d.write(location{
 		Format: placeFormat, ClusterID: s.clusterID, NodeID: s.nodeID, Name: s.name, Joined: true,
-		Initial: []server{{ID: s.nodeID, Address: s.address}}, Replaces: s.replaces,
+		Initial: []server{{ID: s.nodeID, Address: s.address}}, Replaces: s.replaces, Recoveries: s.recoveries,
 	})
 }

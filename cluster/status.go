@@ -110,7 +110,7 @@ type report struct {
 	LowDisk   bool     `cbor:"11,keyasint,omitempty"` // it has little room for its data
 	Commands  uint64   `cbor:"12,keyasint,omitempty"` // the highest command version that it knows; 0: the first
 	Format    uint64   `cbor:"13,keyasint,omitempty"` // of the state files that it can read; 0: the first
-	Secrets   []string `cbor:"20,keyasint,omitempty"` // see self
+	Secrets   []string `cbor:"20,keyasint,omitempty"` // see NodeStatus
 	Trouble   string   `cbor:"30,keyasint,omitempty"` // see Node.Trouble
 	Room      room     `cbor:"31,keyasint,omitempty"` // on its disk
 
@@ -151,7 +151,7 @@ func (s statusPoller) receive(_ context.Context, _ caller, request reportRequest
 	r := report{
 		NodeID: n.self.nodeID, HTTP: n.config.HTTPAddress, Role: n.Role(), Version: n.config.Version,
 		Applied: n.config.FSM.Applied(), NonVoter: !n.self.wantsVote(), Ready: n.leadership.ready.Load(),
-		Now: n.config.Now(), LowDisk: n.disk.low(), Room: n.disk.room(), Secrets: n.self.secrets,
+		Now: n.config.Now(), LowDisk: n.disk.low(), Room: n.disk.room(), Secrets: n.secretFingerprints(),
 		Commands: n.config.FSM.Version, Format: store.Format, HasLease: n.HasLease(), StartedAt: n.started,
 		HoldCommands: n.config.HoldCommands, DiskEncryption: n.config.DiskEncryption,
 	}

@@ -38,8 +38,8 @@ keeps files from earlier repairs. With --with, you can add data from other place
 If a change was stored only on the lost nodes, that change is gone. The lost changes may include revocations. For this
 reason, all tokens, sessions and emailed links stop working, and the signing keys are replaced. The shared key for
 HS256, if you use one, is not replaced. API keys are suspended until you resume them. The command lists everything that
-was revoked or suspended. The cluster gets a new ID. If a lost node starts again with its old data, the cluster refuses
-that node, and the node prints instructions.
+was revoked or suspended. The cluster gets a new ID. The other nodes of the old cluster stop when they have contact
+with the recovered cluster, and don't start again with their old data. So practice only on a machine that can't reach them.
 
 Timestamps in the future are reset to this machine's current time, so check this machine's clock first.
 

@@ -111,7 +111,7 @@ func (r *Recovery) revive(path string, out *Recovered) (p planting, err error) {
 	if p.seed, err = cluster.NewSeed(out.NewClusterID, out.Node, address); err != nil {
 		return p, err
 	}
-	p.seed = p.seed.Replacing(out.ClusterID)
+	p.seed = p.seed.Succeeding(r.Data, out.Members, append([]secret.ClusterSecret{r.Secret}, r.Previous...))
 	p.number = r.Data.Term + 1
 	return p, r.invalidate(s, &applier{store: s, now: r.Now, index: out.LastIndex, term: p.number}, p.seed, out)
 }

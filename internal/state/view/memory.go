@@ -2,10 +2,12 @@ package view
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
 
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -20,6 +22,7 @@ type memory struct {
 	feed       *atomic.Pointer[iam.FeedTerm] // of a site
 	rows       map[string]iam.Key            // every key row, from which keys is made
 	keys       *token.KeySet
+	keysError  error // see View.CheckKeys
 	clients    concurrentMap[string, *iam.Client]
 	registered *atomic.Int64 // number of self-registered clients
 
@@ -231,9 +234,14 @@ func (m *memory) rebuilt(c Config) (*memory, error) {
 	}
 	keys, err := token.NewKeySet(rows, c.Open)
 	if err != nil {
-		return nil, fmt.Errorf("cannot load the signing keys: %w", err)
+		err = fmt.Errorf("cannot load the signing keys: %w", err)
+		if !errors.Is(err, secret.ErrOtherSecret) || c.Behind == nil || !c.Behind() {
+			return nil, err
+		}
+		keys = new(token.KeySet)
 	}
 	next := *m
+	next.keysError = err
 	next.keys = keys.Marked(c.Marks).RememberingAs(m.keys).Announcing(c.Signed)
 	next.recent = newVerified(min(max(1, c.Remembered/recentShare), maxRecent), c.Bytes/recentShare)
 	next.verified = newVerified(c.Remembered, c.Bytes-next.recent.most)

@@ -28,6 +28,9 @@ const (
 type Config struct {
 	// Open unseals a signing key.
 	Open func(sealed, aad []byte) ([]byte, error)
+	// Behind tells whether the node is still catching up. Old log entries may have keys that an earlier cluster secret sealed, so the
+	// view then goes on without keys instead of failing. Nil: it never is.
+	Behind func() bool
 	// Remembered is the number of token cache slots, rounded up to a power of two; 0 means DefaultRemembered.
 	Remembered int
 	// Marks distinguish Keystone's own tokens in the compatible mode from those that others could sign with the shared secret. Without Marks,
@@ -127,6 +130,9 @@ func (v *View) Epoch() iam.Epoch { return v.memory.Load().epoch }
 
 // Keys returns the signing keys.
 func (v *View) Keys() *token.KeySet { return v.memory.Load().keys }
+
+// CheckKeys returns an error while the view has no keys because another cluster secret sealed them. See Config.Behind.
+func (v *View) CheckKeys() error { return v.memory.Load().keysError }
 
 // JWKS returns the public keys as a JWK Set (RFC 7517 §5).
 func (v *View) JWKS(now iam.Time) []byte { return v.memory.Load().keys.JWKS(now) }

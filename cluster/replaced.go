@@ -1,0 +1,97 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
+)
+
+// A node stops when it learns that its cluster was recovered or restored without it. It writes that down first, because at its next
+// start the new cluster may be out of reach.
+
+// replacedFile holds the node's id, and on the next line why it stopped. With the id, the file does not affect data that a recovery or a
+// restore later puts into this folder.
+func (d *dataDir) replacedFile() string { return filepath.Join(d.path, "replaced") }
+
+func (d *dataDir) checkNotReplaced() error {
+	text, err := os.ReadFile(d.replacedFile())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("the data folder %s cannot be read: %w", d.path, err)
+	}
+	nodeID, reason, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
+	if nodeID != d.now().NodeID {
+		return nil
+	}
+	return fmt.Errorf("%s. If that cluster was only a test, stop it for good and delete the file %s instead", reason, d.replacedFile())
+}
+
+func (n *Node) rememberIfReplaced(reason error) {
+	if !errors.Is(reason, errReplaced) {
+		return
+	}
+	if err := atomicfile.Write(n.self.dir.replacedFile(), fmt.Appendf(nil, "%s\n%v\n", n.self.nodeID, reason), 0o600); err != nil {
+		n.config.Logger.Error("cannot record that this node was replaced: don't start it again with this data folder", "error", err)
+	}
+}
+
+// successorContact is a handshake that failed because the peer's cluster has replaced this one.
+type successorContact struct {
+	address string
+	err     error
+}
+
+// noteSuccessor looks at the error of a handshake, in either direction and for any protocol.
+func (m *mux) noteSuccessor(address string, err error) {
+	if other, ok := errors.AsType[*otherClusterError](err); ok && other.replaces {
+		select {
+		case m.successors <- successorContact{address, err}:
+		default:
+		}
+	}
+}
+
+func (n *Node) stopWhenReplaced(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case contact := <-n.mux.successors:
+			if n.self.dir.now().Joined { // a node without data joins the new cluster instead
+				n.fail(n.stranger(contact.address, contact.err))
+			}
+		}
+	}
+}
+
+// checkSuccessor returns errReplaced if the answer to a greeting shows that the cluster has continued without this node.
+//
+// A restore keeps the cluster id, but continues at a log index beyond the abandoned history. It counts only at the address of a member,
+// because people also restore backups on spare machines to test them.
+func (n *Node) checkSuccessor(a greeted) error {
+	if err := n.stranger(a.address, a.err); errors.Is(err, errReplaced) {
+		return err
+	}
+	atMember := slices.ContainsFunc(n.self.dir.now().Members, func(m Member) bool { return m.Address == a.address })
+	if applied := n.Applied(); a.err != nil || !atMember || applied == 0 || a.intro.RestoredAt <= applied {
+		return nil
+	}
+	return fmt.Errorf("%w. It was restored from a backup, and answers at %s. Move the data folder %s aside, then start this node on an empty folder with --join %[2]s",
+		errReplaced, a.address, n.config.DataDir)
+}
+
+// restoredAt is the first log index after the last restore, or 0.
+func (s *self) restoredAt() uint64 {
+	meta, _ := s.config.FSM.Store.Meta() // the store reports damage itself
+	jump, _ := meta.LastJump()
+	return jump.NextIndex
+}
