@@ -33,6 +33,9 @@ secret. The printed line starts with a space, so most shells don't save the line
 		if err != nil {
 			return err
 		}
+		if err := node.CheckNoSecretChange(c.Node.DataDir); err != nil {
+			return err
+		}
 		secrets, err := clusterSecretsOf(c)
 		if err != nil {
 			return err
@@ -61,12 +64,15 @@ secret. The printed line starts with a space, so most shells don't save the line
 // clusterSecretsOf are the cluster secrets of the node on this machine, the one that counts first.
 func clusterSecretsOf(c config.Config) ([]secret.ClusterSecret, error) {
 	if !c.Node.Secret.IsZero() {
-		return append([]secret.ClusterSecret{c.Node.Secret}, c.Node.Previous...), nil
+		return node.SecretsInEffect(c.Node.DataDir, c.Node.Secret, c.Node.Previous)
 	}
 	text, err := textfile.Read(node.SecretFile(c.Node.DataDir))
 	if err != nil {
 		return nil, fmt.Errorf("the cluster secret cannot be read (%w). Pass the node's configuration file to --config, or set KEYSTONE_SECRET_FILE", err)
 	}
 	current, others, err := secret.ParseClusterSecrets(string(text))
-	return append([]secret.ClusterSecret{current}, others...), err
+	if err != nil {
+		return nil, err
+	}
+	return node.SecretsInEffect(c.Node.DataDir, current, others)
 }

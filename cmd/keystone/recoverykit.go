@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/ops/safekeeping"
 )
@@ -105,6 +106,13 @@ func (k *newKit) collect(cmd *cobra.Command) (*backup.Kit, error) {
 	}
 	secrets, err := requiredSecrets(cmd)
 	if err != nil {
+		return nil, err
+	}
+	folder, err := operator.DataFolder(cmd.Flags())
+	if err != nil {
+		return nil, err
+	}
+	if err := node.CheckNoSecretChange(folder); err != nil {
 		return nil, err
 	}
 	if secrets[0].Fingerprint() != status.SecretFingerprint {

@@ -171,3 +171,48 @@ func loggingIn(t *testing.T, c *testcluster.Cluster) (end func()) {
 		t.Logf("%d logins", good.Load())
 	}
 }
+
+// TestReplaceTheClusterSecret lets running nodes switch the secret while somebody logs in, and restarts one of them halfway.
+func TestReplaceTheClusterSecret(t *testing.T) {
+	old, fresh := secret.NewClusterSecret(), secret.NewClusterSecret()
+	c := testcluster.Prepare(t, 3, func(c *node.Config) { c.Secret = secret.ClusterSecret{} })
+	for _, n := range c.Nodes {
+		if err := os.MkdirAll(n.Dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		writeFile(t, node.SecretFile(n.Dir), old.Reveal()+"\n")
+	}
+	c.Start()
+	c.CreateUser("alice")
+	logins := loggingIn(t, c)
+	for _, n := range c.Nodes {
+		c.WaitReady()
+		if _, err := command(t, fresh.Reveal(), "secret", "replace", "--with", "-", "--data", n.Dir); err != nil {
+			t.Fatal(err)
+		}
+		n.Stop()
+		n.Start()
+	}
+	first := c.Nodes[0]
+	testwait.Until(t, "the node switches", func() bool {
+		change, _, _ := node.ReadSecretChange(first.Dir)
+		return change.Switched
+	})
+	first.Stop()
+	if _, err := command(t, "", "secret", "replace", "--cancel", "--data", first.Dir); !errors.Is(err, node.ErrSecretInUse) {
+		t.Errorf("canceling after the switch: %v", err)
+	}
+	first.Start()
+	if _, err := command(t, "", "secret", "status", "--wait", "3m", "--data", first.Dir); err != nil {
+		t.Fatal(err)
+	}
+	logins()
+	for _, n := range c.Nodes {
+		if _, err := cluster.Probe(t.Context(), n.Config().Bind, old, fresh); err == nil {
+			t.Errorf("%s still accepts the old secret", n.Name)
+		}
+		if _, err := cluster.Probe(t.Context(), n.Config().Bind, fresh); err != nil {
+			t.Errorf("%s, with the new secret: %v", n.Name, err)
+		}
+	}
+}

@@ -10,7 +10,7 @@ import (
 )
 
 func secretCommand() *cobra.Command {
-	return cli.Group("secret", "Create and rotate the cluster secret", secretRotateCommand(), secretStatusCommand(), secretSaveCommand(), secretGenerateCommand(), &cobra.Command{
+	return cli.Group("secret", "Create and rotate the cluster secret", secretReplaceCommand(), secretRotateCommand(), secretStatusCommand(), secretSaveCommand(), secretGenerateCommand(), &cobra.Command{
 		Use:   "new",
 		Short: "Print a new cluster secret",
 		Long: `Prints a secret for a new cluster. Give every node the same secret. A node reads the secret from the variable

@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/api"
@@ -39,7 +37,9 @@ func secretRotateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Rotate the cluster secret, step by step, while the cluster runs",
-		Long: `Replaces the cluster secret in three steps, without downtime. Run each step on every machine. After each step, restart
+		Long: `"keystone secret replace" does the same with one command and one restart on each machine.
+
+Replaces the cluster secret in three steps, without downtime. Run each step on every machine. After each step, restart
 the nodes one after the other. Wait until each node is ready before you restart the next.
 
   1. keystone secret rotate            adds a new secret, and prints the command for the other machines
@@ -72,6 +72,13 @@ If the secret was stolen, this rotation is not enough. Start with "keystone clus
 }
 
 func (x *exchange) step(cmd *cobra.Command) error {
+	folder, err := operator.DataFolder(cmd.Flags())
+	if err != nil {
+		return err
+	}
+	if err := node.CheckNoSecretChange(folder); err != nil {
+		return err
+	}
 	if x.file == "" {
 		file, err := secretFileOf(cmd)
 		if err != nil {
@@ -266,62 +273,4 @@ func secretFileOf(cmd *cobra.Command) (string, error) {
 		return "", fmt.Errorf("there is no cluster secret at %s: pass the node's configuration file to --config, or pass the secret's file to --file", path)
 	}
 	return path, nil
-}
-
-func secretStatusCommand() *cobra.Command {
-	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use:   "status",
-		Short: "Show which cluster secrets the nodes use, and whether an old one is still needed",
-		Long: `Shows a fingerprint of each secret. Nobody can derive a secret from its fingerprint. The column USES shows the secret
-that a node uses, and the column ALSO ACCEPTS lists the other secrets that the node accepts.`,
-		Example: `  keystone secret status`,
-		Args:    cobra.NoArgs,
-	}))
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
-			status, err := c.Cluster(ctx)
-			if err != nil {
-				return fmt.Errorf("can't get the status from the node: %w", err)
-			}
-			rows := make([]table.Row, 0, len(status.Nodes))
-			for _, n := range status.Nodes {
-				counts, takes := "not known", ""
-				if len(n.Secrets) > 0 {
-					counts, takes = n.Secrets[0], strings.Join(n.Secrets[1:], " ")
-				}
-				rows = append(rows, table.Row{n.Name, counts, takes})
-			}
-			if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
-				defer fmt.Fprintln(cmd.OutOrStdout(), secretAdvice(cmd.OutOrStdout(), status))
-			}
-			return cli.Present(cmd, status, table.Row{"node", "uses", "also accepts"}, rows)
-		})
-	}
-	return cmd
-}
-
-// secretAdvice says how far an exchange is.
-func secretAdvice(out io.Writer, status api.Cluster) string {
-	counts, takes := map[string]bool{}, map[string]bool{}
-	for _, n := range status.Nodes {
-		if len(n.Secrets) == 0 {
-			return fmt.Sprintf("Node %q does not report which secrets it uses. Start that node, or remove it from the cluster if it is permanently lost.", n.Name)
-		}
-		counts[n.Secrets[0]] = true
-		for _, s := range n.Secrets {
-			takes[s] = true
-		}
-	}
-	switch {
-	case len(takes) == 1:
-		return "All nodes use the same secret, and accept no other."
-	case len(counts) > 1:
-		return "The nodes use different secrets. To switch all nodes to the new secret, run \"keystone secret rotate --use\" on each machine where you have not run it yet. " +
-			"Then restart the nodes that have not switched, one after the other."
-	case !status.SecretSettled:
-		return "Some data is still encrypted with the previous secret. The leader re-encrypts that data within seconds."
-	}
-	return cli.Wording(out,
-		"All nodes use the same secret, and no data needs another one.",
-		"All nodes use the same secret, and all data is encrypted with that secret.")
 }

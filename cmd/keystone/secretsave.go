@@ -22,7 +22,9 @@ func secretSaveCommand() *cobra.Command {
 		Short: "Generate a cluster secret and save it in a file, or keep the file's existing secret",
 		Long: `Generates a cluster secret and writes it to a file that only you can read. If the file already contains a secret, the
 command leaves the file unchanged, so you can run the command before every start. With --from, the command saves your
-existing secret instead of generating one.`,
+existing secret instead of generating one.
+
+This command does not copy the secret of a running cluster. For that, use "keystone recovery-kit create".`,
 		Example: `  keystone secret save ./cluster-secret
   keystone secret save ./cluster-secret --from - < copy-of-the-secret`,
 		Args: cobra.ExactArgs(1),
@@ -39,7 +41,7 @@ existing secret instead of generating one.`,
 				return fmt.Errorf("--from: %w", err)
 			}
 		} else if force {
-			return errors.New("--force needs --from FILE, with the secret to save. To switch to a newly generated secret, run \"keystone secret rotate\" instead")
+			return errors.New("--force needs --from FILE, with the secret to save. To switch to a newly generated secret, run \"keystone secret replace\" instead")
 		}
 		if !force {
 			held, err := holdsClusterSecret(args[0], given)
@@ -53,6 +55,7 @@ existing secret instead of generating one.`,
 		}
 		if given == "" {
 			given = secret.NewClusterSecret().Reveal()
+			fmt.Fprintln(cmd.ErrOrStderr(), "note: this is a new secret, for a new cluster. To keep the secret of an existing cluster, run \"keystone recovery-kit create FILE\".")
 		}
 		if err := atomicfile.WritePrivate(args[0], []byte(given+"\n")); err != nil {
 			return fmt.Errorf("the cluster secret cannot be saved (%w). Choose a folder that this user may write to", err)

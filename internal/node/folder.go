@@ -121,9 +121,21 @@ func (f *folder) closeToOthers() {
 	}
 }
 
-// clusterSecret returns the secret that was given, else those in the folder, of which the first counts, else makes
-// one where the node is the first of its cluster.
+// clusterSecret returns the secrets in effect: the configured ones, and the other secret of an unfinished change.
 func (f *folder) clusterSecret(given secret.ClusterSecret, first bool) (current secret.ClusterSecret, others []secret.ClusterSecret, err error) {
+	if current, others, err = f.configuredSecret(given, first); err != nil {
+		return current, nil, err
+	}
+	held, err := SecretsInEffect(f.path, current, others)
+	if err != nil {
+		return current, nil, err
+	}
+	return held[0], held[1:], nil
+}
+
+// configuredSecret returns the secret that was given, else those in the folder, of which the first counts, else makes
+// one where the node is the first of its cluster.
+func (f *folder) configuredSecret(given secret.ClusterSecret, first bool) (current secret.ClusterSecret, others []secret.ClusterSecret, err error) {
 	if !given.IsZero() {
 		return given, nil, nil
 	}

@@ -150,6 +150,7 @@ type Config struct {
 type Node struct {
 	config     Config
 	folder     *folder
+	secrets    *clusterSecrets
 	http       net.Listener
 	mtls       net.Listener // nil: there is none
 	listeners  []listener
@@ -191,6 +192,8 @@ type Node struct {
 	keeper     atomic.Pointer[backup.Keeper] // nil while the first entries are applied
 	endBackup  func()                        // ends the scheduled backups
 	uses       func()                        // ends the recording of clients' uses and waits for it
+
+	endSecretChange func() // nil: the node started without one
 
 	endApply    func()      // ends applyAtStart
 	applyFailed atomic.Bool // its last attempt did
@@ -243,6 +246,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	n.config.Previous = append(n.config.Previous, others...)
+	n.secrets = newClusterSecrets(clusterSecret, n.config.Previous)
 	if n.store, err = store.Open(n.folder.statePath()); err != nil {
 		return err
 	}
@@ -265,11 +269,11 @@ func (c Config) first() bool { return len(c.Initial) == 0 && len(c.Join) == 0 }
 // wire makes the parts and tells each of those that it needs, from the disk upwards.
 func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) error {
 	c := n.config
-	sealer := secret.NewSealer(clusterSecret, c.Previous...)
-	marker := secret.NewMarker(clusterSecret, c.Previous...)
+	sealer, marker := n.secrets.sealer, n.secrets.marker
 	memory, err := view.New(view.Config{
 		Open: sealer.Open, Marks: token.Marks{Make: marker.Make, Check: marker.Check}, Own: c.Settings, Fatal: c.Fatal, Bytes: c.TokenMemory,
 		ReadIndex: func(ctx context.Context) error { return n.cluster.ReadIndex(ctx) }, Signed: n.signed.add,
+		Behind: func() bool { return !n.current.Load() },
 	}, n.store)
 	if err != nil {
 		return fmt.Errorf("the data in %s cannot be used: %w", c.DataDir, err)
@@ -299,7 +303,8 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 		Name: c.Name, DataDir: n.folder.path, Bind: c.Bind, Advertise: c.Advertise, Initial: c.Initial, Join: c.Join, NonVoter: c.NonVoter,
 		Listen: c.Listen, ListenPacket: c.ListenPacket, DiskFault: c.DiskFault, DiskEncryption: encryption.Of(n.folder.path), Compaction: n.compaction.Status,
 		HTTPAddress: n.announcedHTTP(), LDAPURLs: n.ldapURLs, Certificate: n.announcedCertificate, Version: c.Version, Secret: clusterSecret, Previous: c.Previous,
-		Callers: n.callers, CacheLeases: memory.HasCacheLeases(), FSM: machine, Snapshots: snapshots, Logger: c.Logger, Fatal: c.Fatal, Timings: c.Timings, MaxClockJump: c.MaxClockJump, HoldCommands: c.HoldCommands,
+		CheckSecret: memory.CheckKeys,
+		Callers:     n.callers, CacheLeases: memory.HasCacheLeases(), FSM: machine, Snapshots: snapshots, Logger: c.Logger, Fatal: c.Fatal, Timings: c.Timings, MaxClockJump: c.MaxClockJump, HoldCommands: c.HoldCommands,
 		Dial: c.Dial, Clock: c.Clock, Now: c.Now, StaleReads: c.StaleReads, MinFree: c.MinFree, NoCommitNotices: c.NoCommitNotices, OtherSettings: n.agreement.missing, FenceWaited: func(d time.Duration) { n.fences.Observe(d.Seconds()) },
 	})
 	if err != nil {
@@ -314,7 +319,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	duties := &leader.Jobs{
 		Store: n.store, Proposer: n.proposals, Sealer: sealer, Settings: c.Settings, SharedSecret: c.SharedKey,
 		Every: jobsEvery, Now: n.cluster.Now, Log: c.Logger, AgreedVersion: n.cluster.AgreedVersion,
-		AuditSigner: secret.NewAuditSigner(clusterSecret, c.Previous...),
+		AuditSigner: n.secrets.audit,
 		RSAKeys:     c.RSAKeys,
 	}
 	n.cluster.Lead(duties.Run)
@@ -326,13 +331,13 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	n.notifyApplications(memory)
 	n.count()
 	n.manageCertificate(sealer)
-	secrets := append([]secret.ClusterSecret{clusterSecret}, c.Previous...)
-	n.startBackups(func() []secret.ClusterSecret { return secrets }, duties.SecretSettled, memory.Settings)
-	n.server = n.api(memory, sealer, secret.NewWebSealer(clusterSecret, c.Previous...), duties)
+	n.startBackups(n.secrets.held, duties.SecretSettled, memory.Settings)
+	n.server = n.api(memory, sealer, n.secrets.web, duties)
 	n.recordUses(ctx)
 	n.shareSigned(ctx, memory)
 	n.keepBackups(ctx)
 	n.watchData(ctx)
+	n.followSecretChange(ctx, duties.SecretSettled)
 	n.applyAtStart(ctx, memory)
 	return nil
 }

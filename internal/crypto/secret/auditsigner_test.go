@@ -45,7 +45,7 @@ func TestNotary(t *testing.T) {
 	}
 	n := NewAuditSigner(old)
 	for _, verb := range []string{"%v", "%+v", "%#v", "%x"} {
-		if text := fmt.Sprintf(verb, n); strings.Contains(text, fmt.Sprintf("%x", n.private().Seed())) || strings.Contains(text, fmt.Sprint(n.private().Seed())) {
+		if text := fmt.Sprintf(verb, n); strings.Contains(text, fmt.Sprintf("%x", old.auditKey().Seed())) || strings.Contains(text, fmt.Sprint(old.auditKey().Seed())) {
 			t.Errorf("%s prints the private key", verb)
 		}
 	}

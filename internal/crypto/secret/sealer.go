@@ -6,6 +6,7 @@ import (
 	"crypto/cipher"
 	"encoding/hex"
 	"errors"
+	"sync/atomic"
 )
 
 // What can go wrong when something sealed is opened.
@@ -25,7 +26,7 @@ const (
 // Sealer encrypts keys for the disk and the log: AES-256-GCM under a key from the cluster secret.
 // The nonces are random, which is good for 2^32 seals under one secret; signing keys are few.
 type Sealer struct {
-	keys []sealingKey // the first one seals, all open
+	keys atomic.Pointer[[]sealingKey] // the first one seals, all open
 }
 
 type sealingKey struct {
@@ -37,19 +38,28 @@ type sealingKey struct {
 // the cluster secret can be exchanged while the cluster runs.
 func NewSealer(current ClusterSecret, previous ...ClusterSecret) *Sealer {
 	s := &Sealer{}
+	s.Use(current, previous...)
+	return s
+}
+
+// Use replaces the secrets. Other calls may run at the same time.
+func (s *Sealer) Use(current ClusterSecret, previous ...ClusterSecret) {
+	var keys []sealingKey
 	for _, c := range append([]ClusterSecret{current}, previous...) {
-		s.keys = append(s.keys, sealingKey{
+		keys = append(keys, sealingKey{
 			header: append([]byte{sealVersion}, expand(c.key(), labelFingerprint, fingerprintBytes)...),
 			aead:   newAEAD(expand(c.key(), labelSealing, 32)),
 		})
 	}
-	return s
+	s.keys.Store(&keys)
 }
+
+func (s *Sealer) current() sealingKey { return (*s.keys.Load())[0] }
 
 // Seal encrypts. The same aad is needed to open it again, so sealed bytes cannot be moved to where
 // they do not belong.
 func (s *Sealer) Seal(plaintext, aad []byte) []byte {
-	k := s.keys[0]
+	k := s.current()
 	return k.aead.Seal(bytes.Clone(k.header), nil, plaintext, join(k.header, aad))
 }
 
@@ -58,7 +68,7 @@ func (s *Sealer) Open(sealed, aad []byte) ([]byte, error) {
 	if len(sealed) < headerBytes || sealed[0] != sealVersion {
 		return nil, ErrBroken
 	}
-	for _, k := range s.keys {
+	for _, k := range *s.keys.Load() {
 		if !bytes.HasPrefix(sealed, k.header) {
 			continue
 		}
@@ -73,11 +83,11 @@ func (s *Sealer) Open(sealed, aad []byte) ([]byte, error) {
 
 // Current tells whether it was sealed under the current secret. What was not has to be sealed again
 // before the previous secret is dropped.
-func (s *Sealer) Current(sealed []byte) bool { return bytes.HasPrefix(sealed, s.keys[0].header) }
+func (s *Sealer) Current(sealed []byte) bool { return bytes.HasPrefix(sealed, s.current().header) }
 
 // Fingerprints returns ClusterSecret.Fingerprint of each secret, with the current one first.
 func (s *Sealer) Fingerprints() (all []string) {
-	for _, k := range s.keys {
+	for _, k := range *s.keys.Load() {
 		all = append(all, hex.EncodeToString(k.header[1:]))
 	}
 	return all
@@ -86,7 +96,7 @@ func (s *Sealer) Fingerprints() (all []string) {
 // Marks returns a value for each of the secrets, by which two clusters can tell whether they share one. It reveals no more than the
 // header of sealed data does.
 func (s *Sealer) Marks(salt []byte) (marks [][]byte) {
-	for _, k := range s.keys {
+	for _, k := range *s.keys.Load() {
 		marks = append(marks, expand(join(k.header, salt), "keystone secret mark v1", 16))
 	}
 	return marks

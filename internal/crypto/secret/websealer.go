@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -18,13 +19,13 @@ const labelWeb = "keystone web sealing v1"
 // codes, so that no node has to remember them and every node can read them. There may be any number of them, so each hour has
 // a key of its own: random nonces are good for 2^32 texts under one key.
 type WebSealer struct {
-	secrets []func() []byte // the first one seals, all open; functions for the reason that ClusterSecret names
+	secrets atomic.Pointer[[]*ClusterSecret] // the first one seals, and all open
 	mu      sync.Mutex
 	keys    map[webKey]cipher.AEAD
 }
 
 type webKey struct {
-	secret int
+	secret *ClusterSecret
 	hour   uint32
 }
 
@@ -37,18 +38,27 @@ const (
 // can be exchanged.
 func NewWebSealer(current ClusterSecret, previous ...ClusterSecret) *WebSealer {
 	s := &WebSealer{keys: map[webKey]cipher.AEAD{}}
-	for _, c := range append([]ClusterSecret{current}, previous...) {
-		s.secrets = append(s.secrets, c.key)
-	}
+	s.Use(current, previous...)
 	return s
 }
+
+// Use replaces the secrets. Other calls may run at the same time.
+func (s *WebSealer) Use(current ClusterSecret, previous ...ClusterSecret) {
+	secrets := []*ClusterSecret{&current}
+	for _, c := range previous {
+		secrets = append(secrets, &c)
+	}
+	s.secrets.Store(&secrets)
+}
+
+func (s *WebSealer) current() *ClusterSecret { return (*s.secrets.Load())[0] }
 
 // Seal encrypts a text for one purpose, in characters that need no escape in a URL. The same purpose and bound are needed to
 // open it. When it expires is for the plaintext to say.
 func (s *WebSealer) Seal(purpose string, plaintext, bound []byte, now iam.Time) string {
 	hour := uint32(now.Unix() / 3600)
 	head := binary.BigEndian.AppendUint32([]byte{webVersion}, hour)
-	sealed := s.key(webKey{0, hour}).Seal(head, nil, plaintext, webData(head, purpose, bound))
+	sealed := s.key(webKey{s.current(), hour}).Seal(head, nil, plaintext, webData(head, purpose, bound))
 	return base64.RawURLEncoding.EncodeToString(sealed)
 }
 
@@ -63,8 +73,8 @@ func (s *WebSealer) Open(purpose, text string, bound []byte, now iam.Time) ([]by
 	if age := now.Unix()/3600 - int64(hour); age < -1 || age > webHours {
 		return nil, false // nothing sealed lives so long, and each hour that is asked for takes memory
 	}
-	for i := range s.secrets {
-		plaintext, err := s.key(webKey{i, hour}).Open(nil, nil, sealed[webHeader:], webData(head, purpose, bound))
+	for _, secret := range *s.secrets.Load() {
+		plaintext, err := s.key(webKey{secret, hour}).Open(nil, nil, sealed[webHeader:], webData(head, purpose, bound))
 		if err == nil {
 			return plaintext, true
 		}
@@ -89,7 +99,7 @@ func (s *WebSealer) key(k webKey) cipher.AEAD {
 			clear(s.keys)
 		}
 		label := binary.BigEndian.AppendUint32([]byte(labelWeb), k.hour)
-		aead = newAEAD(expand(s.secrets[k.secret](), string(label), 32))
+		aead = newAEAD(expand(k.secret.key(), string(label), 32))
 		s.keys[k] = aead
 	}
 	return aead

@@ -11,13 +11,13 @@ const labelWebSignature = "keystone web signing v1"
 
 // Sign returns a signature of data for one purpose. Unlike what Seal returns, it stays valid for as long as the cluster secret does.
 func (s *WebSealer) Sign(purpose string, data []byte) string {
-	return webSignature(s.secrets[0](), purpose, data)
+	return webSignature(s.current().key(), purpose, data)
 }
 
 // Verify tells whether Sign made the signature, with the current cluster secret or a previous one.
 func (s *WebSealer) Verify(purpose string, data []byte, signature string) bool {
-	return slices.ContainsFunc(s.secrets, func(secret func() []byte) bool {
-		return hmac.Equal([]byte(signature), []byte(webSignature(secret(), purpose, data)))
+	return slices.ContainsFunc(*s.secrets.Load(), func(secret *ClusterSecret) bool {
+		return hmac.Equal([]byte(signature), []byte(webSignature(secret.key(), purpose, data)))
 	})
 }
 

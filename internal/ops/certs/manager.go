@@ -203,3 +203,6 @@ func (m *Manager) Close() {
 	m.storage.release(ctx)
 	m.storage.close()
 }
+
+// Reseal encrypts the stored certificate data with the current cluster secret, so that an earlier secret can be dropped.
+func (m *Manager) Reseal(ctx context.Context) error { return m.storage.reseal(ctx) }

@@ -119,7 +119,7 @@ var criticalTexts = []text{
 }
 
 var warningTexts = []text{
-	stolenInUseText, clocksDriftText,
+	stolenInUseText, secretChangeUnfinishedText, clocksDriftText,
 	serviceKeysEndingText, clientCertificatesEndingText, workloadTrustEndingText, lastAdminEndingText,
 	{backupMissing, warning, "No backup is on record%s.", "Create a backup, and keep it on another machine.", "keystone backup create FILE", "run/backup.html"},
 	{backupOld, warning, "The last backup is from %s.", "Create a backup now. If backups are scheduled, the leader's log says why they fail.", "keystone backup create FILE", pageBackups},

@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	replacementUnfinished code = "key_replacement_unfinished"
-	stolenSecretAccepted  code = "stolen_cluster_secret_accepted"
-	stolenInUse           code = "stolen_secrets_in_use"
-	diskUnencrypted       code = "disk_unencrypted"
-	diskEncryptionUnknown code = "disk_encryption_unknown"
-	siteDisksUnencrypted  code = "site_disks_unencrypted"
+	replacementUnfinished  code = "key_replacement_unfinished"
+	stolenSecretAccepted   code = "stolen_cluster_secret_accepted"
+	secretChangeUnfinished code = "cluster_secret_change_unfinished"
+	stolenInUse            code = "stolen_secrets_in_use"
+	diskUnencrypted        code = "disk_unencrypted"
+	diskEncryptionUnknown  code = "disk_encryption_unknown"
+	siteDisksUnencrypted   code = "site_disks_unencrypted"
 
 	showReplacement = "keystone cluster replace-keys --status"
 	pageTheft       = "run/stolen-machine.html"
@@ -30,6 +31,10 @@ var (
 	stolenSecretAcceptedText = text{
 		stolenSecretAccepted, critical, "%d {node accepts|nodes accept} a stolen cluster secret again, so the thief can connect to the cluster.",
 		"Remove the old secret from the secret's file and from KEYSTONE_SECRET_PREVIOUS, and restart the nodes. Then replace all keys again.", "keystone secret status", pageTheft,
+	}
+	secretChangeUnfinishedText = text{
+		secretChangeUnfinished, warning, "%d {node accepts|nodes accept} more than one cluster secret.",
+		"Finish or cancel the change of the cluster secret. This command shows what is left to do.", "keystone secret status", "reference/nodes.html#change-the-cluster-secret",
 	}
 	stolenInUseText = text{
 		stolenInUse, warning, "%d {kind of secret has|kinds of secrets have} not been changed since the theft.",
@@ -51,13 +56,17 @@ var (
 
 func (e *examination) checkKeyReplacement(r *store.Reader, nodes []api.Node) {
 	run, _ := r.KeyReplacement()
-	var exposed []string
+	var exposed, changing []string
 	for _, n := range nodes {
+		if len(n.Secrets) > 1 {
+			changing = append(changing, n.Name)
+		}
 		if slices.ContainsFunc(n.Secrets, func(fingerprint string) bool { return slices.Contains(run.Replaced, fingerprint) }) {
 			exposed = append(exposed, n.Name)
 		}
 	}
 	e.reportEach(stolenSecretAccepted, iam.ScopeReadCluster, exposed)
+	e.reportEach(secretChangeUnfinished, iam.ScopeReadCluster, changing)
 	switch {
 	case run.Run != 0:
 		e.report(replacementUnfinished)

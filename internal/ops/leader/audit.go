@@ -140,7 +140,7 @@ func (s *Jobs) signAudit(ctx context.Context) error {
 func (s *Jobs) signAgain(ctx context.Context) error {
 	var stale []iam.AuditCheckpoint
 	if err := s.Store.View(func(r *store.Reader) error {
-		if oldest := r.Checkpoints(0, 1); len(oldest) == 0 || s.AuditSigner.Current(oldest[0]) {
+		if s.auditSignedWithCurrent(r) {
 			return nil
 		}
 		for page := r.Checkpoints(0, 1000); len(page) > 0; page = r.Checkpoints(page[len(page)-1].Sequence, 1000) {
@@ -169,4 +169,12 @@ func (s *Jobs) signAgain(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// auditSignedWithCurrent tells whether signAgain is done. The newest checkpoint counts too, because a leader that had not switched
+// to the new secret yet may have begun to undo the work.
+func (s *Jobs) auditSignedWithCurrent(r *store.Reader) bool {
+	oldest := r.Checkpoints(0, 1)
+	newest, _ := r.LastCheckpoint()
+	return len(oldest) == 0 || (s.AuditSigner.Current(oldest[0]) && s.AuditSigner.Current(newest))
 }

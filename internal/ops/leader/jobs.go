@@ -311,9 +311,7 @@ func (s *Jobs) SecretSettled() bool {
 		for _, k := range r.DataKeys() {
 			settled = settled && s.Sealer.Current(k.Sealed)
 		}
-		oldest := r.Checkpoints(0, 1)
-		last, _ := r.LastCheckpoint()
-		settled = settled && (len(oldest) == 0 || s.AuditSigner.Current(oldest[0]) && s.AuditSigner.Current(last))
+		settled = settled && s.auditSignedWithCurrent(r)
 		return nil
 	})
 	return err == nil && settled

@@ -67,7 +67,7 @@ func (c Control) Begin(ctx context.Context, by iam.Permissions, o fsm.Origin, r 
 	if !r.SecretChanged {
 		cmd.StolenSecrets = accepted
 	} else if len(slices.Compact(accepted)) > 1 { // nothing says which of them is the stolen one
-		return out, iam.Invalid("secret_changed", "can't be used while the nodes accept more than one cluster secret. First complete all three steps of \"keystone secret rotate\"")
+		return out, iam.Invalid("secret_changed", "can't be used while the nodes accept more than one cluster secret. First finish changing the secret: see \"keystone secret status\"")
 	}
 	if _, err := c.Keys.State.Propose(ctx, o, cmd); err != nil {
 		return out, err
@@ -171,14 +171,15 @@ func (c Control) newSharedKey(run iam.KeyReplacement) (key iam.Key, usable bool)
 	return key, err == nil && !slices.Contains(slices.Concat(run.StolenSharedKeys, run.Replaced), key.ID)
 }
 
-const thenRestart = " Then restart the nodes one at a time."
+const thenRestart = " Then restart the nodes one at a time. " +
+	"If you began with \"keystone secret replace\", skip this step: the nodes do it by themselves within a minute."
 
 // rotation are the steps of changing the cluster secret.
 var rotation = []api.KeyReplacementStep{
 	{
-		Code: "add_secret", Command: "keystone secret rotate",
+		Code: "add_secret", Command: "keystone secret replace",
 		Text: "Make sure that \"keystone cluster status\" lists no stolen or unknown node. " +
-			"Create a new cluster secret on one machine, and run the command that it prints on your other machines." + thenRestart,
+			"Create a new cluster secret on one machine, and run the command that it prints on your other machines. Restart each node after its command.",
 	},
 	{Code: "use_secret", Command: "keystone secret rotate --use", Text: "Switch to the new secret, once on every machine." + thenRestart},
 	{Code: "drop_secret", Command: "keystone secret rotate --finish", Text: "Remove the old secret on every machine." + thenRestart},
@@ -195,7 +196,7 @@ func secretSteps(held [][]string, stolen []string) []api.KeyReplacementStep {
 			return append([]api.KeyReplacementStep{{
 				Code: "finish_rotation", Command: "keystone secret status",
 				Text: "Finish the change of the cluster secret that was already under way. Both of its secrets count as stolen.",
-			}}, rotation...)
+			}}, rotation[0])
 		case !hasNew:
 			next = 0
 		case !isNew(secrets[0]), secrets[0] != held[0][0]:
@@ -203,6 +204,9 @@ func secretSteps(held [][]string, stolen []string) []api.KeyReplacementStep {
 		case len(secrets) > 1:
 			next = min(next, 2)
 		}
+	}
+	if next == 0 { // the other steps follow by themselves
+		return rotation[:1]
 	}
 	return rotation[next:]
 }

@@ -24,7 +24,7 @@ type kind struct {
 var kinds = []kind{
 	{
 		name: "cluster_secret", title: "keys derived from the cluster secret (node traffic, sign-in pages, audit log, backups)", outcome: api.SecretReplaced,
-		remedy: "Keep a copy of the new cluster secret (keystone secret save), and create a backup. Older backups need the old secret and contain the stolen keys. " +
+		remedy: "Create a new recovery kit, which has the new cluster secret (keystone recovery-kit create FILE), and a backup. Older backups need the old secret and contain the stolen keys. " +
 			"If you restore one, replace all keys again. Never give the old secret to a node of this cluster.",
 	},
 	{name: "data_key", title: "keys that encrypt stored secrets", outcome: api.SecretReplaced},

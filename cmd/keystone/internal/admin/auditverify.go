@@ -170,6 +170,9 @@ func SecretsOf(cmd *cobra.Command, file string) ([]secret.ClusterSecret, error) 
 			return nil, err
 		}
 	}
+	if folder, err := operator.DataFolder(cmd.Flags()); err == nil {
+		return node.SecretsInEffect(folder, c.Node.Secret, c.Node.Previous)
+	}
 	return append([]secret.ClusterSecret{c.Node.Secret}, c.Node.Previous...), nil
 }
 
