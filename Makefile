@@ -40,7 +40,7 @@ RECORD     = go tool -modfile=tools.mod gotestsum --format standard-quiet --hide
 STAGE_TEST = $(if $(TEST_LOGS),$(RECORD),go test) -vet=off -tags $(TAGS)
 RACE_TEST  = CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS)
 # The packages that wait most go first, beside the others. The other slow ones follow, so that none is left to run alone at the end.
-SUITE     := ./internal/test/testcluster/... ./internal/test/crash ./cmd/keystone ./cluster ./importer \
+SUITE     := ./internal/test/procedures ./internal/test/testcluster/... ./internal/test/crash ./cmd/keystone ./cluster ./importer \
 	./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi ./internal/test/compat ./internal/test/hosts \
 	./internal/test/accessmodel ./internal/lease ./fsm ./...
 # The tests of these packages compute a lot, one step after the other: models, parsers and checks of the source. The race detector
@@ -54,7 +54,7 @@ CONCURRENT  = $(filter-out $(shell go list -e $(SEQUENTIAL)),$(shell go list -e 
 # These run whole clusters in one process. Under the race detector each package needs a processor, or its nodes lose their leases.
 IN_ONE_PROCESS = $(shell go list -e -tags $(TAGS) ./internal/test/testcluster/...)
 # `make test` leaves these folders of internal/test out. In all other packages, need.FullRun skips the slow tests.
-SLOW_SUITES := accessmodel compat corruption crash history hosts ldap proxies simulation sites tokens \
+SLOW_SUITES := accessmodel compat corruption crash history hosts ldap procedures proxies simulation sites tokens \
 	$(addprefix testcluster/,admission browsers operation services)
 QUICK        = $(filter-out $(addprefix %/internal/test/,$(SLOW_SUITES)),$(shell go list -e -tags $(TAGS) ./fsm ./httpapi ./...))
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
@@ -63,7 +63,7 @@ RACE_WHOLE  := ./cluster ./internal/test/history ./internal/node/compaction
 RACE_QUICK   = $(filter-out $(shell go list $(SEQUENTIAL) $(RACE_WHOLE)),$(filter $(shell go list ./httpapi $$($(SUITES) concurrent)),$(QUICK)))
 
 .DEFAULT_GOAL := help
-.PHONY: help run build package image bundle release manifests check test test-all test-slow test-disk test-race test-race-all vulnerabilities check-types check-artifacts check-machine check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz simulate torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
+.PHONY: help run build package image bundle release manifests check test test-all test-slow test-disk test-race test-race-all vulnerabilities check-types check-artifacts check-machine check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz simulate procedures torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -276,6 +276,9 @@ fuzz: need-go ## Run every fuzz target for FUZZTIME (30s)
 
 simulate: need-go ## Run whole clusters through random faults in virtual time: SEEDS (300) runs, from SEED (1) on
 	$(IN_MEMORY) $(GO_TEST) -count=1 -timeout 0 -run TestSeeds ./internal/test/simulation -seed $(or $(SEED),1) -seeds $(or $(SEEDS),300)
+
+procedures: need-go ## Run every ordered pair of the manual's procedures on real processes: PARALLEL (6) sequences at once, with SEED (1)
+	$(IN_MEMORY) $(GO_TEST) -count=1 -timeout 0 -v -parallel $(or $(PARALLEL),6) -run TestSequences ./internal/test/procedures -pairs -seed $(or $(SEED),1)
 
 torture: need-go need-cc need-postgres ## Run the long versions of the tests, then every fuzz target for five minutes (hours)
 	KEYSTONE_TORTURE=1 $(RACE_TEST) -timeout 4h -count=1 -skip $(COST_TESTS) ./...
