@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -199,7 +201,11 @@ func (s statusPoller) ask(ctx context.Context, m raft.Server) (report, error) {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout+s.node.client.mux.latencies.latestAllowance(string(m.Address)))
 	defer cancel()
 	var r report
-	err := s.node.client.call(ctx, target{string(m.Address), string(m.ID)}, "/status", request, &r)
+	member := target{string(m.Address), string(m.ID)}
+	err := s.node.client.call(ctx, member, "/status", request, &r)
+	if errors.Is(err, fasthttp.ErrConnectionClosed) { // the connection was from before that member's restart
+		err = s.node.client.call(ctx, member, "/status", request, &r)
+	}
 	if err == nil {
 		s.node.versionGate.heard(m.ID, r.Commands, r.HoldCommands)
 	}
