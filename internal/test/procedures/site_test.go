@@ -190,16 +190,16 @@ func (s *site) kit() string {
 // updateStick copies a backup to the stick. It creates a recovery kit only if Keystone asks for one.
 func (s *site) updateStick() {
 	m := s.anyMachine()
-	findings, _ := m.try("keystone doctor --json") // its exit code tells of any serious finding
-	if strings.Contains(findings, "recovery_kit_missing") || strings.Contains(findings, "recovery_kit_outdated") {
-		m.run("keystone recovery-kit create --force " + s.kit())
-	}
 	var copied struct {
 		File string `json:"file"`
 	}
 	out := m.run("keystone backup copy --leaves-machine --json '" + s.stick + "'")
 	check(s.t, json.NewDecoder(strings.NewReader(out[max(0, strings.Index(out, "{")):])).Decode(&copied))
 	s.backup = copied.File
+	findings, _ := m.try("keystone doctor --json") // its exit code tells of any serious finding
+	if strings.Contains(findings, "recovery_kit_missing") || strings.Contains(findings, "recovery_kit_outdated") {
+		m.run("keystone recovery-kit create --force " + s.kit())
+	}
 }
 
 func (s *site) restoreLine() string { return "keystone restore '" + s.backup + "' --kit " + s.kit() }
