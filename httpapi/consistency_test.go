@@ -116,6 +116,7 @@ func TestRevokedTokenCannotAskToBeOverlooked(t *testing.T) {
 			{method: "GET", path: v1 + "/users/me", bearer: s.user.AccessToken, header: late},
 			{method: "POST", path: v1 + "/auth/introspect", form: "token=x", bearer: s.service.AccessToken, header: late},
 			{method: "POST", path: "/oauth2/introspect", form: "token=x", header: map[string]string{"Keystone-Consistency": value, "Authorization": "bEARER " + s.service.AccessToken}},
+			{method: "POST", path: "/oauth2/introspect", form: "token=x", header: map[string]string{"Keystone-Consistency": value, "Authorization": "DPoP " + s.service.AccessToken}},
 			{method: "POST", path: v1 + "/auth/token", json: loginBody("alice", password), header: late},
 		} {
 			if a := s.do(s.public, c); a.status != 400 {

@@ -64,7 +64,7 @@ func appendFeedAge(b []byte, term *iam.FeedTerm, now iam.Time) []byte {
 }
 
 // consistency returns the requested consistency level. Stale reads are only for callers that ask about others and authenticate with client
-// credentials. A caller with a bearer token could use them to evade its own revocation.
+// credentials. A caller with an access token could use them to evade its own revocation.
 func (x *Exchange) consistency() (lease.Consistency, error) {
 	text := x.HTTP.Request.Header.Peek(HeaderConsistency)
 	if len(text) == 0 {
@@ -78,16 +78,12 @@ func (x *Exchange) consistency() (lease.Consistency, error) {
 		return c, iam.Errorf(iam.InvalidRequest, "This endpoint accepts only the value strict in the Keystone-Consistency header. Send that value, or leave the header out. "+
 			"The values local and bounded work only for token introspection and permission checks.")
 	}
-	if c.Level != lease.Strict && isBearer(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization)) {
+	scheme, _, _ := bytes.Cut(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization), []byte(" "))
+	if c.Level != lease.Strict && takesToken(scheme) {
 		return c, iam.Errorf(iam.InvalidRequest, "The Keystone-Consistency values \"local\" and \"bounded\" allow outdated data, which could hide that your own access token was revoked. "+
 			"Leave the header out, or authenticate with client credentials instead.")
 	}
 	return c, nil
-}
-
-func isBearer(authorization []byte) bool {
-	scheme, _, _ := bytes.Cut(authorization, []byte(" "))
-	return bytes.EqualFold(scheme, []byte("Bearer"))
 }
 
 // parseConsistency reads the header, which is a token with a parameter (RFC 9651 §3.3.4).
