@@ -21,8 +21,6 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-const patience = time.Minute
-
 // clocked lets the clock of a state go on: without a log it stands still.
 type clocked struct{ *teststate.State }
 

@@ -23,7 +23,6 @@ import (
 )
 
 const (
-	patience = 3 * time.Minute
 	password = "Correct-Horse-Battery-9!"
 	outside  = "203.0.113.9" // RFC 5737: nobody's
 )
