@@ -317,7 +317,7 @@ func TestGivesUpAfterADay(t *testing.T) {
 	h.tokens("shop", 0)
 }
 
-// TestDropped: an application that is gone, or that no longer wants to know, is told nothing.
+// TestDropped: an application that no longer wants to know is told nothing. A deleted one is still told, because it may keep its sessions.
 func TestDropped(t *testing.T) {
 	h := build(t, always(http.StatusOK))
 	h.logOut("shop", "wiki")
@@ -330,7 +330,7 @@ func TestDropped(t *testing.T) {
 	h.Advance(1)
 	h.lead()
 	h.awaitSettled()
-	h.tokens("shop", 0)
+	h.tokens("shop", 1)
 	h.tokens("wiki", 0)
 }
 
