@@ -11,6 +11,8 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
@@ -39,6 +41,12 @@ var credentialChanges = []terminalChange{
 	{"client create shop --kind web --redirect-uri https://shop.example.test/callback", `Created the client shop\.`},
 	{"settings branding set shop --color #aa3300", `Changed the appearance of the application shop\.`},
 	{"settings branding reset shop", `Restored the default appearance of the application shop\.`},
+}
+
+// brakeChanges need a directory from which many people have vanished.
+var brakeChanges = []terminalChange{
+	{"provider confirm-leavers ldap", `Confirmed\. Keystone will suspend the missing people at its next check of the directory\.`},
+	{"provider delete ldap --yes", ""},
 }
 
 // exportChanges write to an empty database and to a folder.
@@ -110,6 +118,8 @@ func TestPreparedChangesSaySo(t *testing.T) {
 		}
 	}
 	run(credentialChanges)
+	addDirectoryAtBrake(t, center)
+	run(brakeChanges)
 	run(exportChanges)
 	if _, err := os.Stat("guide/index.html"); err != nil {
 		t.Error(err)
@@ -153,6 +163,27 @@ func TestNodeChangesSaySo(t *testing.T) {
 		})
 	}
 	c.Nodes[1].Stop()
+}
+
+// addDirectoryAtBrake adds a disabled directory "ldap" whose missing people await a decision.
+func addDirectoryAtBrake(t *testing.T, n *testcluster.Node) {
+	t.Helper()
+	if err := os.WriteFile("ldap.secret", []byte("the search account's password"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	create := terminalChange{line: "provider create ldap --enabled=false --address ldaps://$ADDRESS --base-dn dc=x --client-id cn=k,dc=x --client-secret-file ldap.secret"}
+	if err := create.run(t, map[string]string{"ADDRESS": testcluster.FreeAddress(t)}); err != nil {
+		t.Fatal(err)
+	}
+	p, err := n.Operator().Provider(t.Context(), "ldap")
+	if err != nil {
+		t.Fatal(err)
+	}
+	id, err := iam.ParseID(p.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	testcluster.Propose(t, n, &fsm.SetLeaverBrake{Provider: id, Brake: iam.LeaverBrake{Missing: 20, People: 20}})
 }
 
 // issueSSHCertificate signs a user in to the hosts of a new client "servers", and returns the serial number of the certificate.

@@ -235,6 +235,9 @@ func confirmLeaversCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if cli.Summarize(cmd, "%s", result.Message) {
+				return nil
+			}
 			return describe(cmd, result, table.Row{"result", result.Message})
 		})
 	cmd.Long = "If unusually many people vanish from a directory at once, Keystone suspects a mistake, and \"keystone doctor\" reports it.\n" +
