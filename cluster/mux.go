@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/run/lobby"
 )
 
 // The protocols of the cluster port. They are negotiated in the TLS handshake (ALPN, RFC 7301), so no data is read from an
@@ -43,7 +45,7 @@ type mux struct {
 	dialRaw    dialFunc
 	logger     *slog.Logger
 	queues     map[string]*queue
-	handshakes chan struct{}
+	handshakes lobby.Lobby
 	ctx        context.Context // ends with the mux
 	cancel     context.CancelFunc
 	running    sync.WaitGroup
@@ -69,7 +71,7 @@ func newMux(l net.Listener, id *identity, dial dialFunc, logger *slog.Logger) *m
 func newDialer(id *identity, dial dialFunc, logger *slog.Logger) *mux {
 	m := &mux{
 		identity: id, dialRaw: dial, logger: logger, queues: map[string]*queue{},
-		handshakes: make(chan struct{}, maxHandshakes), open: map[*peerConn]struct{}{},
+		handshakes: lobby.Lobby{Capacity: maxHandshakes}, open: map[*peerConn]struct{}{},
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m
@@ -90,19 +92,15 @@ func (m *mux) accept() {
 			}
 			continue
 		}
-		select {
-		case m.handshakes <- struct{}{}:
-			m.running.Go(func() { m.receive(conn) })
-		default:
-			_ = conn.Close()
-		}
+		leaveLobby := m.handshakes.Enter(conn)
+		m.running.Go(func() { m.receive(conn, leaveLobby) })
 	}
 }
 
 // receive authenticates the peer and queues the connection for its protocol.
-func (m *mux) receive(raw net.Conn) {
+func (m *mux) receive(raw net.Conn, leaveLobby func()) {
 	conn, err := m.handshake(raw)
-	<-m.handshakes
+	leaveLobby()
 	if err != nil {
 		host, _, _ := net.SplitHostPort(raw.RemoteAddr().String())
 		m.noteSuccessor(net.JoinHostPort(host, "PORT"), err) // the source port is not its cluster port

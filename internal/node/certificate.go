@@ -9,10 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/net/netutil"
-
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/ops/certs"
+	"github.com/keystone-auth/keystone/internal/run/lobby"
 )
 
 // certificate is where the certificate of the API comes from.
@@ -24,6 +23,9 @@ type certificate interface {
 	Reload()
 	Run(ctx context.Context)
 }
+
+// maxChallengeConnections is far more than a certificate authority opens to check a name.
+const maxChallengeConnections = 64
 
 // openCertificate reads the certificate, before anything of the node runs that would have to be ended again.
 func (n *Node) openCertificate() error {
@@ -45,7 +47,7 @@ func (n *Node) openCertificate() error {
 		if err != nil {
 			return fmt.Errorf("ACME challenges cannot be answered on %s (%w). Set KEYSTONE_ACME_HTTP to another address, or remove that setting to answer challenges over TLS", c.TLS.ACME.HTTP, err)
 		}
-		n.challenges = netutil.LimitListener(l, max(64, c.Connections.Most/16)) // anybody can connect, and each connection holds a file
+		n.challenges = lobby.Limit(l, maxChallengeConnections) // anybody can connect, and each connection holds a file
 		return nil
 	}
 	files, err := certs.OpenFiles(c.TLS, c.Logger)
