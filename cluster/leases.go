@@ -222,10 +222,18 @@ func (l *leases) compare(asked lease.Stamp, ours, leaders time.Duration) (same b
 		l.apart.learn(asked, 0)
 		return true
 	}
+	if delayExplains(leaders-ours, time.Duration(l.now()-asked)) {
+		return false
+	}
 	if l.apart.learn(asked, ours-leaders) && !l.said.before("clock") {
 		l.logger.Error("this node does not answer requests, because its clock is wrong", "error", l.clockTrouble())
 	}
 	return false
+}
+
+// delayExplains tells whether this node's clock may only seem to be behind, because a slow or paused leader has read its own clock late.
+func delayExplains(behind, roundTrip time.Duration) bool {
+	return roundTrip > lease.MaxApart && behind > 0 && behind-roundTrip <= lease.MaxApart
 }
 
 // difference is how far this node's wall clock is ahead of the leader's, or 0 if within tolerance. Replies can arrive out of order, so
