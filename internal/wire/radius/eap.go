@@ -85,6 +85,7 @@ type conversation struct {
 	keys        []byte // nil if TLS exports none
 	grant       *Grant // set when the inner method has completed, and nowhere else
 	unavailable bool
+	postponed   bool // see awaitRepetition
 	refused     bool // and the Backend has recorded why
 }
 
@@ -169,6 +170,10 @@ func (s *Server) answerEAP(r *request) reply {
 	if next := c.step(p); next != nil {
 		return s.continueEAP(r, key, c, next)
 	}
+	if c.postponed && c.rounds < maxRounds {
+		s.keep(key, c)
+		return reply{drop: DropUnavailable}
+	}
 	grant := c.grant
 	c.close()
 	switch {
@@ -208,15 +213,17 @@ func (s *Server) keep(key stateKey, c *conversation) {
 	}
 }
 
-// step takes a response, and returns the data of the next request. It is nil when the conversation is over.
+// step takes a response, and returns the data of the next request. It is nil when the conversation is over or postponed.
 func (c *conversation) step(p eapPacket) []byte {
 	c.rounds++
+	if c.postponed { // the method has already read this response
+		return c.advance(nil)
+	}
 	if p.kind == typeNak {
 		return c.offerAnother(p.data)
 	}
 	if p.kind == typeMSCHAPv2 && c.method == typeMSCHAPv2 {
-		next, _ := c.tunnel.deliver(p.data)
-		return next
+		return c.advance(p.data)
 	}
 	fragment, more, ok := parseFragment(p.data)
 	c.heard += len(fragment)
@@ -234,8 +241,16 @@ func (c *conversation) step(p eapPacket) []byte {
 	if c.tunnel == nil {
 		c.tunnel = newTunnel(c.authenticate)
 	}
-	output, goesOn := c.tunnel.deliver(c.received)
-	if !goesOn {
+	return c.advance(c.received)
+}
+
+// advance gives the method a whole message of the peer. Its result is that of step.
+func (c *conversation) advance(message []byte) []byte {
+	output, goesOn := c.tunnel.deliver(message)
+	if c.method == typeMSCHAPv2 {
+		return output
+	}
+	if !goesOn || c.postponed {
 		return nil
 	}
 	c.received, c.unsent = nil, output

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // TestMSCHAPv2 uses the example of RFC 2759 §9.2.
@@ -82,6 +83,28 @@ func TestLockDownDuringConversation(t *testing.T) {
 	f := start(t)
 	if code := f.play(typePEAP, "irsy", f.lockDown); code != codeAccessReject {
 		t.Errorf("code %d", code)
+	}
+}
+
+func TestConversationOutlastsABusyNode(t *testing.T) {
+	f := start(t)
+	for _, c := range []struct {
+		method byte
+		order  string
+		want   byte
+	}{{typeTTLS, "p", codeAccessAccept}, {typeTTLS, "q", codeAccessReject}, {typePEAP, "irsy", codeAccessAccept}} {
+		f.busyFor.Store(2)
+		if code := f.play(c.method, c.order, nil); code != c.want {
+			t.Errorf("%s: code %d", c.order, code)
+		}
+	}
+	f.busyFor.Store(maxRounds)
+	if code := f.play(typeTTLS, "p", nil); code != 0 {
+		t.Errorf("a node that stays busy answers with the code %d", code)
+	}
+	f.server.tunnels.expire(time.Now().Add(2 * eapLifetime))
+	if len(f.failures) > 0 {
+		t.Errorf("a failure was recorded: %v", <-f.failures)
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 
 	"golang.org/x/crypto/md4" //nolint:staticcheck // MS-CHAPv2 prescribes it
 
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testradius"
 )
 
@@ -58,6 +59,7 @@ type accounts struct {
 	client             atomic.Pointer[Client]
 	signIns, revision  atomic.Uint64
 	lockedDown, cutOff atomic.Bool
+	busyFor            atomic.Int64 // so many more sign-ins
 	failures           chan Failure
 }
 
@@ -75,6 +77,8 @@ func (b *accounts) SignIn(_ context.Context, a Attempt) (Verdict, error) {
 	b.signIns.Add(1)
 	right := a.Password == password || (a.KnowsNTHash != nil && a.KnowsNTHash(ntHash(password)))
 	switch {
+	case b.busyFor.Add(-1) >= 0:
+		return Verdict{}, iam.Busy(time.Second, "busy")
 	case a.Name == "unreachable":
 		return Verdict{}, errors.New("no leader")
 	case b.lockedDown.Load():
@@ -165,7 +169,13 @@ type supplicant struct {
 // respond sends an EAP-Response, and returns the data of the next request.
 func (s *supplicant) respond(kind byte, data ...byte) []byte {
 	message := encodeEAP(eapResponse, s.id, append([]byte{kind}, data...)...)
-	s.last, _ = s.server.answer(s.Packet(codeAccessRequest, "", testradius.Attribute(attrEAPMessage, message), testradius.Attribute(attrState, s.state)), localDevice)
+	packet := s.Packet(codeAccessRequest, "", testradius.Attribute(attrEAPMessage, message), testradius.Attribute(attrState, s.state))
+	for range 3 { // a device repeats a request that gets no answer
+		var drop Drop
+		if s.last, drop = s.server.answer(slices.Clone(packet), localDevice); drop != DropUnavailable {
+			break
+		}
+	}
 	if s.last.Code() != codeAccessChallenge {
 		return nil
 	}

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"net"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // tunnel is the net.Conn under an EAP method's TLS. crypto/tls only blocks, so the method runs as a coroutine: it pauses whenever it
@@ -114,9 +116,20 @@ func (c *conversation) signIn(a Attempt) *Grant {
 		return nil
 	}
 	verdict, err := c.server.backend.SignIn(c.request.ctx, a)
+	for iam.IsBusy(err) && c.awaitRepetition() {
+		verdict, err = c.server.backend.SignIn(c.request.ctx, a)
+	}
 	if c.unavailable = err != nil; c.unavailable {
 		return nil
 	}
 	c.refused = verdict.Grant == nil
 	return verdict.Grant
+}
+
+// awaitRepetition leaves the current request unanswered, and tells whether the device has sent it again. If the conversation ended here,
+// the repetition would be rejected, which looks like a wrong password.
+func (c *conversation) awaitRepetition() bool {
+	c.postponed = true
+	defer func() { c.postponed = false }()
+	return c.tunnel.exchange()
 }
