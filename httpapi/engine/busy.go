@@ -26,17 +26,20 @@ func newRefreshQueue() *wait.Queue {
 	}
 }
 
-// RequestContext ends with the route's time limit, and tells queues about the caller. An administrator is no wait.Caller, and so keeps
-// a place in a queue that turns a crowd away.
+// RequestContext ends with the route's time limit, and tells queues about the caller.
 func (x *Exchange) RequestContext() (context.Context, context.CancelFunc) {
-	ctx := x.server.life
-	if !x.Operator && !x.Route.isAdministration() {
-		if x.waiter == nil {
-			x.waiter = &wait.Caller{Conn: x.HTTP.Conn()}
-		}
-		ctx = wait.WithCaller(ctx, x.waiter)
+	return context.WithTimeout(x.withCaller(x.server.life), cmp.Or(x.Route.Timeout, RequestTimeout))
+}
+
+// withCaller tells queues about the caller. An administrator is no wait.Caller, and so keeps a place in a queue that turns a crowd away.
+func (x *Exchange) withCaller(ctx context.Context) context.Context {
+	if x.Operator || x.Route.isAdministration() {
+		return ctx
 	}
-	return context.WithTimeout(ctx, cmp.Or(x.Route.Timeout, RequestTimeout))
+	if x.waiter == nil {
+		x.waiter = &wait.Caller{Conn: x.HTTP.Conn()}
+	}
+	return wait.WithCaller(ctx, x.waiter)
 }
 
 // QueueGrant refuses a token request for which the node has no time, before it has cost anything. Call leave after the work.

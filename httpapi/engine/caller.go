@@ -211,6 +211,9 @@ func (x *Exchange) IdentifyClient(ctx context.Context, id, secret string) error 
 	if err != nil {
 		return err
 	}
+	if named, known := x.server.View.Client(presented.ID); known && (named.SecretHash != "" || named.PreviousHash != "") {
+		ctx = x.withCaller(ctx) // an imported secret may wait for a hash, and token checks have no RequestContext
+	}
 	client, err := x.server.OAuth.AuthenticateClient(ctx, presented)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // page makes an endpoint of it.
@@ -107,6 +108,9 @@ func (a *API) guess(x *engine.Exchange, username string) (settle func(error) err
 		return nil, nil, err
 	}
 	ctx, cancel := x.RequestContext()
+	if username == "" { // a passkey needs no hash, and the page can't send it again
+		ctx = wait.WithoutCaller(ctx)
+	}
 	leave, err := x.EnterQueue(ctx, g)
 	if err != nil {
 		cancel()

@@ -75,6 +75,10 @@ const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(
 const fromHex = (text) => Uint8Array.from(text.match(/../g), (pair) => Number.parseInt(pair, 16));
 const xor = (bytes, pad) => bytes.map((byte, i) => byte ^ pad[i]);
 
+// The person may have left a shared computer, so the page doesn't try forever.
+const retryFor = 5 * 60 * 1000;
+let retryUntil;
+
 function keepPassword({ target: form, defaultPrevented }) {
 	if (defaultPrevented) {
 		return;
@@ -82,7 +86,7 @@ function keepPassword({ target: form, defaultPrevented }) {
 	const padded = new Uint8Array(512).fill(32); // spaces, which hide the length
 	new TextEncoder().encodeInto(JSON.stringify(form.password.value), padded);
 	const pad = crypto.getRandomValues(new Uint8Array(padded.length));
-	sessionStorage.setItem("keystone-retry", toHex(xor(padded, pad)));
+	sessionStorage.setItem("keystone-retry", `${toHex(xor(padded, pad))} ${retryUntil ?? Date.now() + retryFor}`);
 	form.elements.retry_key?.remove();
 	form.append(Object.assign(document.createElement("input"), { type: "hidden", name: "retry_key", value: toHex(pad) }));
 }
@@ -99,12 +103,13 @@ function retrySignIn(form, notice, kept) {
 }
 
 try {
-	const kept = sessionStorage.getItem("keystone-retry");
+	const [kept, until] = sessionStorage.getItem("keystone-retry")?.split(" ") ?? [];
 	sessionStorage.removeItem("keystone-retry");
 	const form = document.getElementById("login-submit")?.form;
 	const notice = document.getElementById("login-retry");
 	form?.addEventListener("submit", keepPassword);
-	if (notice && kept) {
+	if (notice && Date.now() < Number(until)) {
+		retryUntil = until;
 		retrySignIn(form, notice, kept);
 	}
 } catch {

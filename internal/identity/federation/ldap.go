@@ -58,7 +58,7 @@ func (s *Service) CheckPassword(ctx context.Context, p iam.Provider, who Person,
 	if password == "" || who.Name == "" || len(who.Name) > maxName { // directories take a bind without a password for an anonymous one, and accept it (RFC 4513 §5.1.2)
 		return found, false, nil
 	}
-	err = s.askDirectory(ctx, p, ldapPatience, func(d *directory) (err error) {
+	err = s.askDirectoryForCaller(ctx, p, ldapPatience, func(d *directory) (err error) {
 		found, ok, err = s.checkPassword(d, who, password)
 		return err
 	})

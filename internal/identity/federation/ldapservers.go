@@ -13,11 +13,10 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 const (
-	// ldapConnections bounds the connections of a node to directories.
-	ldapConnections = 4
 	// bindPatience is how long a server may take to accept the search account while there is another one to ask.
 	bindPatience = ldapPatience / 2
 	// demotion is how long a server that has failed is asked after the others.
@@ -33,6 +32,12 @@ type directory struct {
 
 // askDirectory calls ask with one server after another, until it succeeds. patience is the time for each.
 func (s *Service) askDirectory(ctx context.Context, p iam.Provider, patience time.Duration, ask func(*directory) error) error {
+	// Otherwise a caller could avoid a question about their account by closing one direction of the connection.
+	return s.askDirectoryForCaller(wait.WithoutCaller(ctx), p, patience, ask)
+}
+
+// askDirectoryForCaller is askDirectory for a question that is dropped if the caller leaves while it waits.
+func (s *Service) askDirectoryForCaller(ctx context.Context, p iam.Provider, patience time.Duration, ask func(*directory) error) error {
 	d, leave, err := s.admitToDirectories(ctx, p)
 	if err != nil {
 		return err
@@ -52,23 +57,6 @@ func (s *Service) askDirectory(ctx context.Context, p iam.Provider, patience tim
 		s.Log.Warn("a server of an LDAP directory has failed, so the next one is asked", "provider", p.Name, "server", address, "error", err)
 	}
 	return err
-}
-
-// admitToDirectories waits until a connection may be opened. leave gives the place back.
-func (s *Service) admitToDirectories(ctx context.Context, p iam.Provider) (d directory, leave func(), err error) {
-	password, err := s.clientSecret(ctx, p)
-	if err != nil {
-		return d, nil, err
-	}
-	s.once.Do(func() { s.open = make(chan struct{}, ldapConnections) })
-	ctx, cancel := context.WithTimeout(ctx, ldapPatience)
-	defer cancel()
-	select {
-	case s.open <- struct{}{}:
-		return directory{Provider: p, password: password}, func() { <-s.open }, nil
-	case <-ctx.Done():
-		return d, nil, errors.New("this node is busy with other LDAP requests: try again later")
-	}
 }
 
 // serversInOrder puts those that have failed lately last, so that not every sign-in waits for a dead one.

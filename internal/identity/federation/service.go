@@ -16,6 +16,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/state/vault"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
@@ -29,14 +30,12 @@ type Service struct {
 
 	Log *slog.Logger // is told of failures that no caller hears of
 
-	once sync.Once
-	open chan struct{} // as many as there are connections to directories
-
 	mu    sync.Mutex
 	known map[string]*endpoints // by issuer
 	// metadata are those of SAML identity providers, by their address.
 	metadata map[string]metadataAt
-	failedAt map[string]iam.Time // of the servers of directories, by their address
+	failedAt map[string]iam.Time    // of the servers of directories, by their address
+	queues   map[iam.ID]*wait.Queue // for the connections to each directory
 }
 
 // Trip is what Keystone remembers of a login at a provider until the browser comes back.

@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -100,7 +101,11 @@ func (s *Service) authenticateThrottled(ctx context.Context, a Attempt) (access.
 	if err := guess.Allow(); err != nil {
 		return access.Subject{}, err
 	}
-	leave, err := guess.Queue(ctx)
+	queued := ctx
+	if a.Token != "" || a.Resumed != nil { // a second factor needs no hash, and nobody should have to enter it twice
+		queued = wait.WithoutCaller(ctx)
+	}
+	leave, err := guess.Queue(queued)
 	if err != nil {
 		return access.Subject{}, s.Hasher.CountRefusal(err)
 	}

@@ -54,6 +54,9 @@ func (s *Service) askDirectories(ctx context.Context, a Attempt, user iam.User) 
 			who, password = federation.Person{Name: rand.Text()}, rand.Text()
 		}
 		found, ok, err := s.Federation.CheckPassword(ctx, p, who, password)
+		if iam.IsBusy(err) {
+			s.busy.count.Add(1)
+		}
 		if err != nil {
 			s.Federation.Log.Warn("an LDAP directory could not check a password", "provider", p.Name, "error", err)
 			v.problem = err
@@ -85,6 +88,9 @@ func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, kno
 		if v.problem != nil {
 			err = iam.Unavailable(time.Second, "The sign-in failed, possibly because a server that checks passwords is unavailable. "+
 				"Check your password, and try again in a moment.").Because(iam.CauseDirectoryUnreachable)
+			if v.tested {
+				err = hiddenGuessError{err}
+			}
 		}
 		return iam.User{}, fsm.Proof{}, err
 	}

@@ -258,6 +258,9 @@ func (s *Service) followDirectory(ctx context.Context, o fsm.Origin, user iam.Us
 		return err
 	}
 	standings, err := s.askStandings(ctx, owner)
+	if iam.IsBusy(err) { // the directory works, so nobody goes on unchecked
+		return err
+	}
 	if err != nil {
 		s.Federation.Log.Warn("a directory could not be asked whether somebody is still in it", "provider", owner.Directory, "error", err,
 			"detail", "Keystone could not check whether a user still exists in the LDAP directory.")

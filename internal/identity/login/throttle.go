@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"net/netip"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -125,6 +126,9 @@ func (g Guess) Settle(outcome error) error {
 	if !g.Counts() || !wasGuess(outcome) || g.secretOnly && iam.CodeOf(outcome) != iam.InvalidClient {
 		return outcome
 	}
+	if isHiddenGuess(outcome) {
+		g.Report = nil // the remaining limit would tell what kind of account it is
+	}
 	admission := g.throttle.Limiter.Admit(g.address, g.limits...)
 	if limits := g.limitsInstead(admission); limits != nil {
 		// The refusal stays that of a stranger, or it would tell which accounts have signed in from this address.
@@ -149,7 +153,16 @@ func wasGuess(outcome error) bool {
 	switch iam.CodeOf(outcome) {
 	case iam.AccountDisabled, iam.PasswordExpired, iam.SecondFactorRequired, iam.SecondFactorUnset, iam.ClientDisabled, iam.Forbidden, iam.UnauthorizedClient, iam.InvalidScope, iam.InvalidTarget,
 		iam.UnsupportedGrantType, iam.RateLimitExceeded, iam.TemporarilyUnavailable, iam.InternalError:
-		return false
+		return isHiddenGuess(outcome)
 	}
 	return true
 }
+
+// hiddenGuessError marks the refusal of a wrong password that reads like an outage of a directory. It counts like any wrong password,
+// because the right one would have worked.
+type hiddenGuessError struct{ error }
+
+// Unwrap returns the refusal.
+func (e hiddenGuessError) Unwrap() error { return e.error }
+
+func isHiddenGuess(outcome error) bool { return errors.As(outcome, new(hiddenGuessError)) }

@@ -27,6 +27,9 @@ func WithCaller(ctx context.Context, c *Caller) context.Context {
 	return context.WithValue(ctx, callerKey{}, c)
 }
 
+// WithoutCaller returns a context for work that keeps its turn in a queue, even in a crowd and after the caller has left.
+func WithoutCaller(ctx context.Context) context.Context { return WithCaller(ctx, nil) }
+
 // callerOf may return nil, which the methods of Caller accept.
 func callerOf(ctx context.Context) *Caller {
 	c, _ := ctx.Value(callerKey{}).(*Caller)

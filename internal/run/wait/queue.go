@@ -1,6 +1,7 @@
 package wait
 
 import (
+	"cmp"
 	"container/list"
 	"context"
 	"sync"
@@ -34,11 +35,13 @@ const (
 type Queue struct {
 	Places     int
 	MaxWaiting int
-	Message    string // of a refusal
+	FixedWait  time.Duration // if set, every request may wait this long, whatever other queues have cost it
+	Message    string        // of a refusal
 
 	mu         sync.Mutex
 	running    int
 	waiting    list.List     // of waiter, the oldest first, after those who continue their work
+	patient    int           // how many of the waiters have no Caller
 	usualHold  time.Duration // moving average of how long a place is held
 	overloaded bool          // a caller has run out of time, and no place has been free since
 	lastGaveUp time.Time
@@ -55,10 +58,14 @@ type waiter struct {
 func (q *Queue) waiterOf(ctx context.Context) waiter {
 	w := waiter{caller: callerOf(ctx)}
 	w.patience, w.continues = w.caller.patienceFor(q)
+	w.patience = cmp.Or(q.FixedWait, w.patience)
 	return w
 }
 
 func (w waiter) isGone() bool { return !w.continues && w.caller.isGone() }
+
+// keepsTurn tells whether newer waiters must not overtake this one when the queue hurries. A crowd would do so forever.
+func (w waiter) keepsTurn() bool { return w.continues || w.caller == nil }
 
 // Enter waits for a place. Call leave once to give it back. An error satisfies iam.IsBusy.
 //
@@ -123,19 +130,35 @@ func (q *Queue) join(w waiter) (position *list.Element, admitted bool) {
 	if w.continues {
 		return q.waiting.PushFront(w), true
 	}
-	if q.hurriesLocked() {
+	if w.caller == nil {
+		q.patient++
+	} else if q.hurriesLocked() {
 		w.patience -= max(0, q.usualHold-usualWork)
 	}
 	return q.waiting.PushBack(w), true
+}
+
+func (q *Queue) removeLocked(position *list.Element) waiter {
+	w := q.waiting.Remove(position).(waiter)
+	if w.caller == nil {
+		q.patient--
+	}
+	return w
 }
 
 func (q *Queue) hurriesLocked() bool { return time.Since(q.lastGaveUp) < hurryFor }
 
 // isFullLocked trusts its estimate only during an overload, so that one slow moment does not get the next burst refused.
 func (q *Queue) isFullLocked(w waiter) bool {
+	if q.running < q.Places || w.continues {
+		return false
+	}
+	if w.caller == nil { // a crowd must not take the room of an administrator
+		return q.patient >= q.MaxWaiting
+	}
 	ahead := q.waiting.Len()
-	tooSlow := q.overloaded && w.caller != nil && time.Duration(ahead)*q.intervalLocked() > min(w.patience, overloadedWait)
-	return q.running == q.Places && !w.continues && (ahead >= q.MaxWaiting || tooSlow)
+	tooSlow := q.overloaded && time.Duration(ahead)*q.intervalLocked() > min(w.patience, overloadedWait)
+	return ahead >= q.MaxWaiting || tooSlow
 }
 
 // intervalLocked is how often a place becomes free while all are taken.
@@ -168,7 +191,7 @@ func (q *Queue) awaitTurn(ctx context.Context, position *list.Element) bool {
 	case <-w.turn:
 		q.passOnLocked()
 	default:
-		q.waiting.Remove(position)
+		q.removeLocked(position)
 	}
 	return false
 }
@@ -195,8 +218,8 @@ func (q *Queue) passOnLocked() {
 		q.overloaded = false
 		return
 	}
-	if q.hurriesLocked() && !next.Value.(waiter).continues {
+	if q.hurriesLocked() && !next.Value.(waiter).keepsTurn() {
 		next = q.waiting.Back()
 	}
-	close(q.waiting.Remove(next).(waiter).turn)
+	close(q.removeLocked(next).turn)
 }

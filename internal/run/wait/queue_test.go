@@ -175,3 +175,44 @@ func TestCallerIsGoneBehindUnreadData(t *testing.T) {
 	client.Close()
 	testwait.Until(t, "the caller is gone", caller.isGone)
 }
+
+// The crowd keeps the queue full. Its callers give up, so the queue serves the newest first.
+func TestWorkWithoutCallerGetsThroughACrowd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := &Queue{Places: 1, MaxWaiting: 4}
+		crowd := signIns{hash: 400 * time.Millisecond, patience: time.Second, queues: []*Queue{q}}
+		var all sync.WaitGroup
+		defer all.Wait()
+		all.Go(func() {
+			for range 5000 {
+				time.Sleep(10 * time.Millisecond)
+				all.Go(func() { crowd.try(t) })
+			}
+		})
+		for range 2 * q.MaxWaiting {
+			time.Sleep(2015 * time.Millisecond)
+			began := time.Now()
+			leave, err := q.Enter(WithoutCaller(callerWith(0)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			leave()
+			if waited := time.Since(began); waited > MaxWait {
+				t.Errorf("waited for %s", waited)
+			}
+		}
+	})
+}
+
+func TestFixedWaitIgnoresEarlierQueues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx := callerWith(time.Hour)
+		for i, q := range []*Queue{{Places: 1, MaxWaiting: 1}, {Places: 1, MaxWaiting: 1, FixedWait: MaxWait}} {
+			unblock, _ := q.Enter(t.Context())
+			time.AfterFunc(MaxWait-time.Millisecond, unblock)
+			if _, err := q.Enter(ctx); err != nil {
+				t.Errorf("queue %d: %v", i+1, err)
+			}
+		}
+	})
+}

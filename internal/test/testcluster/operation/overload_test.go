@@ -2,6 +2,8 @@ package operation_test
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -19,6 +21,8 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
@@ -132,17 +136,27 @@ func TestNothingIsHashedForCallersWhoAreGone(t *testing.T) {
 	n := startBusyNode(t, testcluster.WithProtocols)
 	app, server := testldap.NewApp(t, n.Operator(), "nas", api.ClientOptions{}), testldap.Of(n.Node)
 	server.Bound(t, app.Service(), app.Secret)
-	for protocol, signIn := range map[string]func() io.Closer{
-		"HTTP": func() io.Closer {
+	hash, err := n.Running().Login().Hasher.Hash(t.Context(), "imported secret")
+	if err != nil {
+		t.Fatal(err)
+	}
+	imported := iam.Client{ID: iam.NewID(), ClientID: "old", Name: "Old", Type: iam.Confidential, Active: true, SecretHash: hash}
+	testcluster.Propose(t, n.Node, &fsm.CreateClient{Client: imported})
+	post := func(path, body string) func() io.Closer {
+		return func() io.Closer {
 			conn, err := net.Dial("tcp", n.Config().HTTP)
 			if err != nil {
 				t.Fatal(err)
 			}
-			request, _ := http.NewRequest(http.MethodPost, n.url+"/api/v1/auth/token", strings.NewReader(`{"username":"ada","password":"any"}`))
+			request, _ := http.NewRequest(http.MethodPost, n.url+path, strings.NewReader(body))
 			request.Header.Set("Content-Type", "application/json")
 			request.Write(conn)
 			return conn
-		},
+		}
+	}
+	for protocol, signIn := range map[string]func() io.Closer{
+		"HTTP":                   post("/api/v1/auth/token", `{"username":"ada","password":"any"}`),
+		"imported client secret": post("/api/v1/auth/introspect", `{"token":"any","client_id":"old","client_secret":"any"}`),
 		"LDAPS": func() io.Closer {
 			conn := server.Dial(t)
 			go conn.Bind(app.Person("ada"), "any")
@@ -188,6 +202,33 @@ func TestBusySignInPageTriesAgainByItself(t *testing.T) {
 	browser.Arrives(n.url+"/account").Shows("#nav-sign-out").Run("return sessionStorage.length", &kept)
 	if kept > 0 {
 		t.Error("the tab still keeps the encrypted password")
+	}
+
+	browser.Forget().Open(n.url+"/login").Type("#username", "ada").Type("#password", testcluster.Password)
+	browser.Run("const longAgo = Date.now() - 6 * 60 * 1000; Date.now = () => longAgo", nil)
+	n.holdHashing(t, 2)
+	browser.Click("#login-submit").Shows("#fault").Run(`return document.getElementById("password").value.length`, &kept)
+	if kept > 0 {
+		t.Error("the page still has the password after six minutes")
+	}
+}
+
+func TestSilentConnectionsLeaveTheClusterPortOpen(t *testing.T) {
+	testcluster.InParallel(t)
+	address := testcluster.StartWith(t, 2, testcluster.WithSteadyLeader).Leader().Config().Bind
+	var last net.Conn
+	for range 200 {
+		conn, err := net.Dial("tcp", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		last = conn
+	}
+	// The node refuses a stranger with a TLS alert. That shows that it has begun the handshake.
+	err := tls.Client(last, &tls.Config{ServerName: "node", NextProtos: []string{"unknown"}}).HandshakeContext(t.Context())
+	if alert, ok := errors.AsType[*net.OpError](err); !ok || alert.Op != "remote error" {
+		t.Errorf("the newest connection got no answer: %v", err)
 	}
 }
 
