@@ -124,6 +124,17 @@ func TestStopTimes(t *testing.T) {
 	}
 }
 
+// By default, systemd stops a service when the kernel ends one of its processes for lack of memory. A stuck node exits with an error.
+func TestServiceOutlivesFailures(t *testing.T) {
+	_, service, _ := strings.Cut(read(t, "systemd/keystone.service"), "\n[Service]")
+	service, _, _ = strings.Cut(service, "\n[")
+	for _, setting := range []string{"OOMPolicy=continue", "Restart=always"} {
+		if !strings.Contains(service, "\n"+setting+"\n") {
+			t.Errorf("the unit's Service section lacks %s", setting)
+		}
+	}
+}
+
 // TestBundleIsReproducible packs the same programs twice, which stand in for real ones, with other times, in another
 // time zone and for a user with another umask. What Go builds is reproducible by itself.
 func TestBundleIsReproducible(t *testing.T) {
