@@ -1,8 +1,8 @@
 package importer
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,21 +16,22 @@ import (
 
 // The access rules: what a source column means for sign-in.
 const (
-	accessDeleted      = "deleted"              // set or true: the row is gone
-	accessBlocked      = "blocked"              // set or true: nobody logs in with it
-	accessAllowed      = "allowed"              // not set or false: nobody logs in with it
-	accessBlockedUntil = "blocked_until"        // a time
-	accessValidUntil   = "valid_until"          // a time
-	accessValidFrom    = "valid_from"           // a time
-	accessVerified     = "verified"             // not set or false: the e-mail address is not verified
-	accessSecondFactor = "second_factor"        // set or true: the password alone must not sign in
-	accessMustChange   = "must_change_password" // set or true: the user must choose a new password
-	accessIgnored      = "ignored"              // the column has no effect on sign-in
-	accessOneOf        = ""                     // only some values let somebody in
+	accessDeleted       = "deleted"              // set or true: the row is gone
+	accessBlocked       = "blocked"              // set or true: nobody logs in with it
+	accessAllowed       = "allowed"              // not set or false: nobody logs in with it
+	accessBlockedUntil  = "blocked_until"        // a time
+	accessValidUntil    = "valid_until"          // a time
+	accessValidFrom     = "valid_from"           // a time
+	accessVerified      = "verified"             // not set or false: the e-mail address is not verified
+	accessSecondFactor  = "second_factor"        // set or true: the password alone must not sign in
+	accessMustChange    = "must_change_password" // set or true: the user must choose a new password
+	accessPasswordUntil = "password_valid_until" // a time, after which the user must choose a new password
+	accessIgnored       = "ignored"              // the column has no effect on sign-in
+	accessOneOf         = ""                     // only some values let somebody in
 )
 
 var accessRules = []string{
-	accessDeleted, accessBlocked, accessAllowed, accessBlockedUntil, accessValidUntil, accessValidFrom, accessVerified, accessSecondFactor, accessMustChange, accessIgnored,
+	accessDeleted, accessBlocked, accessAllowed, accessBlockedUntil, accessValidUntil, accessValidFrom, accessVerified, accessSecondFactor, accessMustChange, accessPasswordUntil, accessIgnored,
 }
 
 // Access is a mapping's rule for a column: one of the rules above, or a list of the values that allow sign-in.
@@ -84,7 +85,7 @@ func (g gate) mismatch() string {
 	switch g.means.Rule {
 	case accessOneOf:
 		return "the list needs at least one value"
-	case accessBlockedUntil, accessValidFrom, accessValidUntil:
+	case accessBlockedUntil, accessValidFrom, accessValidUntil, accessPasswordUntil:
 		return g.means.Rule + " needs a date, a timestamp or a number. The column has the type " + g.column.kind
 	}
 	return g.means.Rule + " does not work with a column of the type " + g.column.kind
@@ -92,13 +93,13 @@ func (g gate) mismatch() string {
 
 // gatesOf finds the columns of a table that restrict sign-in. Columns whose rule is unclear are returned as doubtful.
 func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates []gate, doubtful []string, err error) {
-	said := s.mapping.Tables[t.tableSpec.name].Access
+	said := s.accessRulesOf(t)
 	for _, name := range slices.Sorted(maps.Keys(said)) {
 		a, ok := t.relation.find(name)
 		if !ok {
 			return nil, nil, fmt.Errorf("there is no column %s in the table %s, but that column is listed under \"access\" in the mapping", name, t.relation.name)
 		}
-		g := gate{a, said[name]}
+		g := gate{a.timed(said[name].Rule), said[name]}
 		if g.means.Rule != accessIgnored {
 			if _, ok := g.sql(); !ok {
 				return nil, nil, fmt.Errorf("the mapping file has \"%s: %s\" under \"access\" for the table %s, but %s. Correct that entry", name, g.yaml(), t.relation.name, g.mismatch())
@@ -175,6 +176,9 @@ func (t *table) guard(gates []gate) {
 	var gone, out, unverified, needsFactor, mustChange []string
 	for _, g := range gates {
 		condition, _ := g.sql()
+		if rule, _ := guessAccess(g.column); rule == accessVerified && g.means.Rule == accessAllowed {
+			unverified = append(unverified, condition)
+		}
 		switch g.means.Rule {
 		case accessDeleted:
 			gone = append(gone, condition)
@@ -184,6 +188,9 @@ func (t *table) guard(gates []gate) {
 			needsFactor = append(needsFactor, condition)
 		case accessMustChange:
 			mustChange = append(mustChange, condition)
+		case accessPasswordUntil:
+			mustChange = append(mustChange, condition)
+			t.timed = g.column.name
 		case accessBlocked:
 			out = append(out, g.whileBlocked(condition, gates))
 		case accessBlockedUntil:
@@ -202,6 +209,9 @@ func (t *table) guard(gates []gate) {
 	}
 	if t.tableSpec != usersShape && t.tableSpec != clientsShape { // other rows can't be disabled, so they count as deleted
 		gone, out = append(gone, out...), nil
+	}
+	if t.tableSpec == userRolesShape || t.tableSpec == userGroupsShape { // an unconfirmed member is none
+		gone = append(gone, unverified...)
 	}
 	t.gone, t.out, t.unverified = anyOf(gone), anyOf(out), anyOf(unverified)
 	t.needsFactor, t.mustChange = anyOf(needsFactor), anyOf(mustChange)
@@ -246,7 +256,7 @@ func stem(name string) string {
 	return name
 }
 
-func (g gate) name() string { return pgx.Identifier{g.column.name}.Sanitize() }
+func (g gate) name() string { return cmp.Or(g.column.expression, quoted(g.column.name)) }
 
 // sql returns the condition under which the gate restricts a row. ok is false if the rule does not fit the column's type.
 func (g gate) sql() (condition string, ok bool) {
@@ -279,7 +289,7 @@ func (g gate) sql() (condition string, ok bool) {
 		return "coalesce(" + at + " > " + now + ", false)", timed
 	case accessValidFrom:
 		return "coalesce(" + at + " > " + now + ", false)", timed
-	case accessValidUntil:
+	case accessValidUntil, accessPasswordUntil:
 		condition = "coalesce(" + at + " <= " + now + ", false)"
 		if !isTime {
 			condition = "(coalesce(" + name + ", 0) <> 0 AND " + condition + ")"
@@ -308,7 +318,6 @@ func literals(all []string) string {
 
 // guard finds out for each table that is read which of its columns keep somebody out.
 func (s *Source) guard(ctx context.Context, conn *pgx.Conn) error {
-	var problems []error
 	for _, shape := range shapes {
 		t := s.tables[shape]
 		if t == nil {
@@ -326,13 +335,22 @@ func (s *Source) guard(ctx context.Context, conn *pgx.Conn) error {
 			gates, doubtful = slices.DeleteFunc(gates, func(g gate) bool { return g.means.Rule != accessDeleted }), nil
 		}
 		if len(doubtful) > 0 {
-			problems = append(problems, doubt(t, doubtful))
+			s.doubts = append(s.doubts, doubt(t, doubtful))
 		}
 		if shape == usersShape {
-			more, err := s.reviewIgnoredColumns(ctx, conn, t, nil)
-			gates, problems = append(gates, more...), append(problems, err)
+			more, undecided, err := s.reviewIgnoredColumns(ctx, conn, t, nil)
+			if err != nil {
+				return err
+			}
+			gates = append(gates, more...)
+			s.doubts = append(s.doubts, undecided...)
 		}
 		t.guard(gates)
+		for _, column := range doubtful {
+			if err := s.askAboutColumn(ctx, conn, t, column); err != nil {
+				return err
+			}
+		}
 	}
-	return errors.Join(problems...)
+	return nil
 }

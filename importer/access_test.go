@@ -68,6 +68,15 @@ func people(t *testing.T, url string, m Mapping) (all []string, deleted int) {
 			if len(u.Roles) > 0 {
 				text += "(" + strings.Join(u.Roles, ",") + ")"
 			}
+			if len(u.Groups) > 0 {
+				text += "<" + strings.Join(u.Groups, ",") + ">"
+			}
+			for _, m := range u.Memberships {
+				text += fmt.Sprintf("{%s%s until %d}", m.Role, m.Group, m.Until.Year())
+			}
+			if u.Active && !u.ExpiresAt.IsZero() {
+				text += fmt.Sprintf("{until %d}", u.ExpiresAt.Year())
+			}
 			for _, app := range u.Apps {
 				text += fmt.Sprintf("[%s %s %s%d/%d]", app.Secret, app.Encoding, app.Algorithm, app.Digits, app.Period)
 			}
@@ -111,7 +120,7 @@ func TestWhoIsOut(t *testing.T) {
 		{"suspended_at", "date", "current_date | NULL", "-mira-X mira"},
 		{"enabled", "integer", "0 | 1", "-mira-X mira"},
 		{"status", "varchar(20)", "'Suspended' | 'ACTIVE'", "-mira-X mira"},
-		{"expires_at", "timestamptz", "now() - interval '1 day' | now() + interval '1 day'", "-mira-X mira"},
+		{"expires_at", "timestamptz", "now() - interval '1 day' | '2990-03-04'", "-mira-X mira{until 2990}"},
 		{"email_confirmed", "boolean", "false | true", "mira mira+"},
 	} {
 		t.Run(c.column+" "+c.kind, func(t *testing.T) {

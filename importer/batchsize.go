@@ -32,6 +32,11 @@ func (r *row) sumTexts(size func(string) int) (n int) {
 	}
 	add(r.values...)
 	add(r.names...)
+	add(r.groups...)
+	for _, m := range r.ends {
+		n += 70
+		add(m.Role, m.Group)
+	}
 	add(r.beside...)
 	for _, one := range r.identities {
 		n += 60

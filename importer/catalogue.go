@@ -1,10 +1,12 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -13,6 +15,7 @@ import (
 type relation struct {
 	schema, name string
 	query        string // in place of a name
+	title        string // for messages, if the query is not from the mapping
 	isTable      bool   // false for views and foreign tables, which have no keys in the catalog
 	columns      []attribute
 	unique       [][]string // columns of each unique index, the shortest first
@@ -26,12 +29,17 @@ type attribute struct {
 	category string // of the type, in one letter: see typcategory of pg_type
 	nullable bool
 	readable bool
+
+	expression string // the SQL for its value, if that is not just its name
+	// The table and column that a query's column comes from, if any.
+	originTable  int64
+	originColumn string
 }
 
 // where names the relation in messages.
 func (r *relation) where() string {
 	if r.query != "" {
-		return "an SQL query in the --mapping file"
+		return cmp.Or(r.title, "an SQL query in the --mapping file")
 	}
 	return r.schema + "." + r.name
 }
@@ -67,6 +75,7 @@ type table struct {
 	at        map[string]int      // index into columns, by documented name
 	missing   []string            // documented names
 	keys      map[string][]string // the columns that make up an id, by its documented name, where there are several
+	computed  map[string]string   // the SQL for fields that are made of several columns
 	name      string              // of the import, from which ids are made: see idOf
 
 	gates                   []gate // columns that keep somebody out
@@ -105,8 +114,15 @@ func (t *table) column(name string) string {
 
 // text is a column for a query that reads it. PostgreSQL writes bytes as hexadecimal digits, and some systems keep texts as bytes.
 func (t *table) text(name string) string {
+	if sql := t.computed[name]; sql != "" {
+		return "(" + sql + ")"
+	}
 	if t.kind(name) == "bytea" {
 		return "encode(" + t.column(name) + ", 'escape')"
+	}
+	// A page of huge texts would fill the memory. What is read of one is still too long, even if the database counts bytes.
+	if f, _ := t.tableSpec.field(name); f.most > 0 && slices.Contains([]string{"text", "character varying", "json", "jsonb"}, t.kind(name)) {
+		return fmt.Sprintf("left(%s::text, %d)", t.column(name), utf8.UTFMax*(max(f.most, maxHash)+1))
 	}
 	return t.column(name)
 }
@@ -133,6 +149,9 @@ func (t *table) kind(name string) string {
 		return "text"
 	}
 	a, _ := t.relation.find(t.columns[t.at[name]])
+	if a.kind == "character" { // which in a cast would mean one character
+		return "bpchar"
+	}
 	return a.kind
 }
 
@@ -141,10 +160,17 @@ func (s *Source) read(ctx context.Context, conn *pgx.Conn) error {
 	if err := s.searchPath(ctx, conn); err != nil {
 		return err
 	}
-	s.catalogue = map[string]*relation{}
 	if err := s.list(ctx, conn); err != nil {
 		return err
 	}
+	if err := s.readMappedTables(ctx, conn); err != nil {
+		return err
+	}
+	return s.guess(ctx, conn)
+}
+
+func (s *Source) readMappedTables(ctx context.Context, conn *pgx.Conn) error {
+	s.catalogue = map[string]*relation{}
 	for _, shape := range shapes {
 		name := s.mapping.table(shape)
 		var found *relation
@@ -160,7 +186,7 @@ func (s *Source) read(ctx context.Context, conn *pgx.Conn) error {
 		}
 		s.catalogue[shape.name] = found
 	}
-	return s.guess(ctx, conn)
+	return nil
 }
 
 // searchPath chooses the schemas in which to look for tables: the mapping's schema, else the URL's schemas, else the
@@ -175,73 +201,6 @@ func (s *Source) searchPath(ctx context.Context, conn *pgx.Conn) error {
 	return conn.QueryRow(ctx, "SELECT current_schemas(false)::text[]").Scan(&s.path)
 }
 
-// relationOf looks up a table along the search path. It returns nil if there is no such table.
-func relationOf(ctx context.Context, conn *pgx.Conn, path []string, name string) (*relation, error) {
-	var oid uint32
-	r := &relation{}
-	err := conn.QueryRow(ctx, `
-		SELECT c.oid, n.nspname::text, c.relname::text, c.relkind IN ('r', 'p')
-		FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-		WHERE c.relname = $2 AND c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname = ANY ($1::text[])
-		ORDER BY array_position($1::text[], n.nspname::text) LIMIT 1`, path, name).Scan(&oid, &r.schema, &r.name, &r.isTable)
-	if err != nil {
-		if err == pgx.ErrNoRows { //nolint:errorlint // it is returned as it is
-			return nil, nil
-		}
-		return nil, err
-	}
-	rows, err := conn.Query(ctx, `
-		SELECT attname::text, format_type(atttypid, NULL), typcategory::text, NOT attnotnull, has_column_privilege(attrelid, attnum, 'SELECT')
-		FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, oid)
-	if err != nil {
-		return nil, err
-	}
-	if r.columns, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (a attribute, err error) {
-		err = row.Scan(&a.name, &a.kind, &a.category, &a.nullable, &a.readable)
-		return a, err
-	}); err != nil {
-		return nil, err
-	}
-	rows, err = conn.Query(ctx, `
-		SELECT (SELECT array_agg(a.attname::text ORDER BY k.at) FROM unnest(i.indkey::int2[]) WITH ORDINALITY AS k (attnum, at)
-		        JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k.attnum WHERE k.at <= i.indnkeyatts), i.indisprimary
-		FROM pg_index i WHERE i.indrelid = $1 AND i.indisunique AND i.indisvalid AND i.indexprs IS NULL AND i.indpred IS NULL
-		ORDER BY i.indnkeyatts, i.indisprimary DESC, i.indexrelid`, oid)
-	if err != nil {
-		return nil, err
-	}
-	r.unique, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (of []string, err error) {
-		var primary bool
-		err = row.Scan(&of, &primary)
-		r.primary = r.primary || primary && len(of) == 1
-		return of, err
-	})
-	return r, err
-}
-
-// queried describes the result columns of a query that a mapping uses in place of a table.
-func queried(ctx context.Context, conn *pgx.Conn, name, query string) (*relation, error) {
-	query = strings.TrimRight(strings.TrimSpace(query), "; \n")
-	r := &relation{name: name, query: query}
-	rows, err := conn.Query(ctx, "SELECT * FROM ("+query+") AS "+pgx.Identifier{name}.Sanitize()+" LIMIT 0")
-	if err != nil {
-		return nil, err
-	}
-	fields := slices.Clone(rows.FieldDescriptions())
-	rows.Close()
-	if err := rows.Err(); err != nil {
-		return nil, fmt.Errorf("the mapping's query for %s failed: %w", name, err)
-	}
-	for _, f := range fields {
-		a := attribute{name: f.Name, nullable: true, readable: true}
-		if err := conn.QueryRow(ctx, "SELECT format_type(oid, NULL), typcategory::text FROM pg_type WHERE oid = $1::int8::oid", int64(f.DataTypeOID)).Scan(&a.kind, &a.category); err != nil {
-			return nil, err
-		}
-		r.columns = append(r.columns, a)
-	}
-	return r, nil
-}
-
 // isAddress tells whether a column called state is that of an address.
 func (r *relation) isAddress(a attribute) bool {
 	return slices.Equal(wordsOf(a.name), []string{"state"}) && slices.ContainsFunc(r.columns, func(b attribute) bool {
@@ -254,12 +213,13 @@ func (r *relation) isAddress(a attribute) bool {
 // plan decides which tables and columns are read. It fails if a required table or column is missing.
 func (s *Source) plan(ctx context.Context, conn *pgx.Conn) error {
 	s.tables = map[*tableSpec]*table{}
+	s.accounting = accounting{}
 	for _, shape := range shapes {
 		found, name := s.catalogue[shape.name], s.mapping.table(shape)
 		switch {
 		case name == "":
 			if shape == usersShape {
-				return fmt.Errorf("the mapping leaves out the table \"users\", which every import needs")
+				return fmt.Errorf("the mapping leaves out the table \"users\", which every import needs. %s", cmp.Or(s.otherSchemaHint(), strings.TrimSuffix(chooseUsersTable, ".")))
 			}
 			continue
 		case found == nil && shape.optional && name == shape.name:
@@ -275,11 +235,13 @@ func (s *Source) plan(ctx context.Context, conn *pgx.Conn) error {
 			s.tables[shape] = t
 		}
 	}
-	for _, t := range s.tables {
-		t.elsewhere = s.tables[roleScopesShape] == nil && !s.mapping.Administrators
-	}
 	if err := s.guard(ctx, conn); err != nil {
 		return err
+	}
+	if t := s.tables[mappedGroupsShape]; t != nil {
+		delete(s.tables, mappedGroupsShape)
+		t.tableSpec = groupsShape
+		s.tables[groupsShape] = t
 	}
 	if err := s.recognizeExport(ctx, conn); err != nil {
 		return err
@@ -291,6 +253,15 @@ func (s *Source) plan(ctx context.Context, conn *pgx.Conn) error {
 		return err
 	}
 	if err := s.planExportTables(ctx, conn); err != nil {
+		return err
+	}
+	if err := s.accountForTables(ctx, conn); err != nil {
+		return err
+	}
+	for _, t := range s.tables {
+		t.elsewhere = !s.administersKeystone()
+	}
+	if err := s.undecided(); err != nil {
 		return err
 	}
 	return s.identify(ctx, conn)
@@ -329,6 +300,9 @@ func (s *Source) notFound(ctx context.Context, conn *pgx.Conn, shape *tableSpec,
 	if name != shape.name {
 		advice = "Correct that name in the mapping file"
 	}
+	if hint := s.otherSchemaHint(); shape == usersShape && hint != "" {
+		advice += ". " + hint
+	}
 	if shape != usersShape {
 		advice += ". To skip the table instead, set its name to \"\" in that file"
 	}
@@ -342,6 +316,9 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 	for _, f := range shape.fields {
 		name := s.mapping.column(shape, f.name)
 		a, ok := found.find(name)
+		if f.name == "is_active" && s.overrulesColumn(t, name) {
+			continue
+		}
 		switch {
 		case ok && !a.readable:
 			forbidden = append(forbidden, name)
@@ -383,6 +360,7 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 
 // Remarks returns the notices to show before an import begins.
 func (s *Source) Remarks(o Options) (all []string) {
+	all = s.accessRemarks()
 	if t := s.tables[clientsShape]; t != nil && !o.RateLimits && !s.exported {
 		if _, ok := t.at["rate_limit_per_minute"]; ok {
 			all = append(all, "The rate limits of clients are left out, because the old system did not enforce them: add --rate-limits to import them.")
@@ -397,7 +375,7 @@ func (s *Source) Remarks(o Options) (all []string) {
 		all = append(all, "This export has no second factors, so users who had one need a setup code. "+
 			"To include second factors, export again with --second-factors.")
 	}
-	if t := s.tables[usersShape]; t != nil && !t.native() && (s.identity != "" || t.kind("id") != "text" && !strings.HasPrefix(t.kind("id"), "character")) {
+	if t := s.tables[usersShape]; t != nil && !t.native() && (s.identity != "" || t.kind("id") != "text" && t.kind("id") != "bpchar" && !strings.HasPrefix(t.kind("id"), "character")) {
 		all = append(all, fmt.Sprintf("Users get new IDs in Keystone, and their old IDs are kept in the field external_id. "+
 			"Keystone calculates each new ID from the old ID and the name of this import, %s. "+
 			"If you chose that name with --name, pass the same name to keystone import sync and keystone import verify, or they will not recognize the users.", o.Name))
@@ -420,9 +398,14 @@ type PlannedTable struct {
 // Plan returns what an import would read, in its order.
 func (s *Source) Plan(sessions bool) (all []PlannedTable) {
 	for _, shape := range shapes {
-		t := s.tables[shape]
+		t := s.tables[shape.planned()]
 		p := PlannedTable{Name: shape.name}
+		_, byDecision := s.holderQueries[map[*tableSpec]*tableSpec{userRolesShape: rolesShape, userGroupsShape: groupsShape}[shape]]
 		switch {
+		case s.mapping.omitsGroups(shape) && (t == nil || s.exported):
+			continue
+		case t == nil && byDecision:
+			p.Source = "the decisions in the --mapping file"
 		case t == nil && s.mapping.table(shape) == "":
 			p.Note = "the whole table, because the --mapping file skips it"
 		case t == nil && s.guesses[shape.name] != nil:
@@ -432,14 +415,19 @@ func (s *Source) Plan(sessions bool) (all []PlannedTable) {
 		case shape == tokensShape && !sessions:
 			p.Source, p.Note = t.relation.where(), "the whole table; add --sessions to import it"
 		default:
-			p.Source, p.Rows, p.Used, p.Missing = t.relation.where(), s.counts[shape], t.columns, t.missing
+			p.Source, p.Rows, p.Used, p.Missing = t.relation.where(), s.counts[t.tableSpec], slices.Concat(t.columns, s.decidedColumns(t)), t.missing
 			used := map[string]bool{}
-			for _, c := range t.columns {
+			for _, c := range p.Used {
 				used[c] = true
 			}
 			for _, g := range t.gates {
 				used[g.column.name] = true
 				p.Access = append(p.Access, g.column.name+": "+g.means.String())
+			}
+			for _, f := range s.decided {
+				if means, _ := s.mapping.decision(f.key); shape == usersShape && !means.isGrant() {
+					p.Access = append(p.Access, f.key+": "+means.String())
+				}
 			}
 			p.Ignored = t.relation.free(used)
 		}

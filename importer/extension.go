@@ -120,6 +120,11 @@ func (r *row) extendUser(u *api.ImportUser) {
 	var more exportedUser
 	r.decode("details", r.extension.Details, &more)
 	u.UserDetails, u.Groups, u.Memberships, u.Factors = more.UserDetails, more.Groups, more.Memberships, r.factors
+	if r.groups != nil {
+		u.Groups = r.groups
+	}
+	u.Memberships = append(u.Memberships, r.ends...)
+	u.ExpiresAt = cmp.Or(r.expires, u.ExpiresAt)
 	u.Posix, u.SSHKeys = more.Posix, more.SSHKeys
 	u.PreviousHashes, u.ExternalID = r.extension.PreviousHashes, cmp.Or(u.ExternalID, r.extension.ExternalID)
 	// The spelling counts unless the name was changed in the documented table since.

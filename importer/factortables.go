@@ -59,7 +59,12 @@ func (s *Source) planFactorOwners(ctx context.Context, conn *pgx.Conn) error {
 		}
 		s.factorOwners = append(s.factorOwners, t)
 	}
-	return s.reviewFactorTables(ctx, conn, s.outlines)
+	err = s.reviewFactorTables(ctx, conn, s.outlines)
+	if errors.As(err, new(undecidedFactorsError)) {
+		s.doubts = append(s.doubts, err)
+		return nil
+	}
+	return err
 }
 
 // factorOwnersIn plans one table. owner is its column with the user's ID, or a query that has the column user_id.
@@ -94,7 +99,8 @@ func (s *Source) reviewFactorTables(ctx context.Context, conn *pgx.Conn, all out
 	for _, o := range all {
 		_, said := s.mapping.SecondFactors[o.name]
 		ofAnExport := s.exported && o.name == appsShape.name // the users' own rows say who has a factor
-		if said || ofAnExport || !isFactorTable(o.name) || s.readsAppsFromTable(o.name) {
+		_, decided := s.mapping.decision(o.name)
+		if said || decided || ofAnExport || !isFactorTable(o.name) || s.readsAppsFromTable(o.name) {
 			continue
 		}
 		var mayHaveRows bool

@@ -40,7 +40,7 @@ func TestFrameworks(t *testing.T) {
 		hash               string // of ann's password, if it is made of several columns
 	}{
 		{
-			name: "Django", want: "ann(Editors,Site-managers) -bob(Prufer,role-921e5035,role-784f0e08)",
+			name: "Django", want: "ann(Editors,Site-managers,is_staff) -bob(Prufer,role-921e5035,role-784f0e08)",
 			tables: `CREATE TABLE auth_user (id serial PRIMARY KEY, password varchar(128) NOT NULL, last_login timestamptz, is_superuser bool NOT NULL, username varchar(150) UNIQUE NOT NULL,
 					first_name varchar(150) NOT NULL, last_name varchar(150) NOT NULL, email varchar(254) NOT NULL, is_staff bool NOT NULL, is_active bool NOT NULL, date_joined timestamptz NOT NULL);
 				CREATE TABLE auth_group (id serial PRIMARY KEY, name varchar(150) UNIQUE NOT NULL);
@@ -150,7 +150,7 @@ func TestFrameworks(t *testing.T) {
 				INSERT INTO user_roles VALUES (1, 1, 1, NULL), (2, 1, 1, now() - interval '1 day')`,
 		},
 		{
-			name: "django-allauth 65.23 with a user model of one's own", want: "ann+(Editors)[JBSWY3DPEHPK3PXP base32 6/30] bob[3132333435363738393031323334353637383930 hex 6/30] -cid+[google 107]",
+			name: "django-allauth 65.23 with a user model of one's own", want: "ann+(Editors,is_staff,is_superuser)[JBSWY3DPEHPK3PXP base32 6/30] bob[3132333435363738393031323334353637383930 hex 6/30] -cid+[google 107]",
 			tables: `CREATE TABLE accounts_user (id bigserial PRIMARY KEY, password varchar(128) NOT NULL, last_login timestamptz, is_superuser bool NOT NULL, username varchar(150) UNIQUE NOT NULL,
 					first_name varchar(150) NOT NULL, last_name varchar(150) NOT NULL, email varchar(254) NOT NULL, is_staff bool NOT NULL, is_active bool NOT NULL, date_joined timestamptz NOT NULL);
 				CREATE TABLE auth_group (id serial PRIMARY KEY, name varchar(150) UNIQUE NOT NULL);
@@ -233,14 +233,14 @@ func TestFrameworks(t *testing.T) {
 				INSERT INTO users VALUES (1, 'ann@example.org', 'h', 'google_oauth2', '107'), (2, 'bob@example.org', 'h', NULL, NULL)`,
 		},
 		{
-			name: "Gitea 1.25", want: "ann -bob", hash: "$pbkdf2-sha256$i=50000$Nw2dSDJMulE0wimJhK2UvA$kdpshOU",
+			name: "Gitea 1.25", want: "ann(is_admin) -bob", hash: "$pbkdf2-sha256$i=50000$Nw2dSDJMulE0wimJhK2UvA$kdpshOU",
 			tables: `CREATE TABLE "user" (id bigserial PRIMARY KEY, lower_name varchar(255) UNIQUE NOT NULL, name varchar(255) UNIQUE NOT NULL, full_name varchar(255), email varchar(255) NOT NULL, passwd varchar(255) NOT NULL,
 					passwd_hash_algo varchar(255) NOT NULL, login_name varchar(255), type int, salt varchar(32), created_unix bigint, last_login_unix bigint, is_active bool, is_admin bool, prohibit_login bool NOT NULL);
 				INSERT INTO "user" VALUES (1, 'ann', 'ann', 'Ann', 'ann@example.org', '91da6c84e5', 'pbkdf2$50000$50', '', 0, '370d9d48324cba5134c2298984ad94bc', 1766568617, 0, true, true, false),
 					(2, 'bob', 'bob', '', 'bob@example.org', '00', 'pbkdf2$50000$50', '', 0, '00', 1766568617, 0, true, false, true), (3, 'shop', 'shop', '', 'shop@example.org', '', 'pbkdf2$50000$50', '', 1, '', 1766568617, 0, true, false, false)`,
 		},
 		{
-			name: "Redmine 5.0", want: "ann[JBSWY3DPEHPK3PXP  0/0] -bob", hash: "sha1$db29$062c",
+			name: "Redmine 5.0", want: "ann(app-admin)[JBSWY3DPEHPK3PXP  0/0] -bob", hash: "sha1$db29$062c",
 			tables: `CREATE TABLE users (id serial PRIMARY KEY, login varchar NOT NULL, hashed_password varchar(40) NOT NULL, firstname varchar(30), lastname varchar(255), admin bool NOT NULL, status int NOT NULL, last_login_on timestamp,
 					auth_source_id int, created_on timestamp, updated_on timestamp, type varchar, salt varchar(64), passwd_changed_on timestamp, twofa_scheme varchar, twofa_totp_key varchar);
 				CREATE TABLE email_addresses (id serial PRIMARY KEY, user_id int NOT NULL, address varchar NOT NULL, is_default bool NOT NULL);
@@ -293,7 +293,7 @@ func TestFrameworks(t *testing.T) {
 				INSERT INTO users_info VALUES (1, 'ann', '$2b$12$abc', true, false, NULL, false, 'JBSWY3DPEHPK3PXP'), (2, 'bob', '$2b$12$abc', false, false, NULL, false, 'JBSWY3DPEHPK3PXP')`,
 		},
 		{
-			name: "administrators of a program", want: "ann(app-admin) bob(editor)", tables: administrators,
+			name: "administrators of a program", want: "ann(app-admin,is_superuser) bob(editor)", tables: administrators,
 		},
 		{
 			name: "administrators of the old login", want: "ann*(admin) bob(editor)", tables: administrators, mapping: "administrators: true",
@@ -343,7 +343,13 @@ func TestPasswordsElsewhere(t *testing.T) {
 	if err := s.WriteMapping(&text); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(t.Context(), url, mapping(t, text.String())); err == nil || !strings.Contains(err.Error(), "there is no column password_hash") {
+	if s, err = Open(t.Context(), url, mapping(t, text.String())); err != nil {
+		t.Fatal(err)
+	}
+	if hash, _, err := s.HashOf(t.Context(), "ann@example.org"); hash != "h" {
+		t.Errorf("the guessed mapping finds the password %q: %v", hash, err)
+	}
+	if _, err := Open(t.Context(), url, mapping(t, "tables: {users: {table: user}}")); err == nil || !strings.Contains(err.Error(), "there is no column password_hash") {
 		t.Errorf("%v", err)
 	}
 	names := map[string]bool{}

@@ -29,7 +29,8 @@ func (s *sender) goneGroups(ctx context.Context, source []*row, sent bool) (gone
 	}
 	var known []string
 	for _, one := range source {
-		if id, _ := one.value("id"); missing[id] {
+		key, _ := one.value("id")
+		if id := one.table.clusterID(key); missing[id] {
 			known = append(known, id)
 			delete(missing, id)
 		}
@@ -109,7 +110,7 @@ func (s *sender) clusterGroups(ctx context.Context) (map[string]api.Group, error
 	}
 }
 
-// deleteGoneGroups ends an import of an export by deleting the groups that it no longer has. By now no client or group names them.
+// deleteGoneGroups ends an import by deleting the groups that the source no longer has. By now no client or group names them.
 func (s *sender) deleteGoneGroups(ctx context.Context, source *Source) error {
 	if source.tables[groupsShape] == nil {
 		return nil
@@ -185,7 +186,7 @@ func (y *syncer) planGroups(ctx context.Context, conn *pgx.Conn, changed, gone m
 		return nil
 	}
 	t := y.source.tables[groupsShape]
-	rows, _ := conn.Query(ctx, "SELECT id::text AS key FROM "+t.sql()+" WHERE "+t.among("id")+" ORDER BY "+t.order(), changed[groupsShape]) // CollectRows returns its error
+	rows, _ := conn.Query(ctx, "SELECT "+t.column("id")+"::text AS key FROM "+t.sql()+" WHERE "+t.among("id")+" ORDER BY "+t.order(), changed[groupsShape]) // CollectRows returns its error
 	changed[groupsShape], err = pgx.CollectRows(rows, pgx.RowTo[string])
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -123,34 +124,58 @@ func (e *exporter) writeGroups(ctx context.Context) error {
 	return e.writeWhole(ctx, groupsTable, func(c *change, _ *target) iter.Seq[[]any] { return c.now.groupRows })
 }
 
-// groupsShape is groupsTable for an import. A mapping cannot name it.
+// groupsShape is groupsTable for an import. An application's own groups have a name and a description in place of details.
 var groupsShape = &tableSpec{
 	name: groupsTable.name, kind: "group", optional: true,
-	fields: []field{{name: "id", form: asID, essential: true}, {name: "details", essential: true}},
+	fields: []field{{name: "id", form: asID, essential: true}, {name: "details", essential: true}, {name: "name", most: iam.MaxGroupName}, {name: "description", most: 10_000}},
+}
+
+// planned is the shape under which a mapped table is read.
+func (s *tableSpec) planned() *tableSpec {
+	if s == mappedGroupsShape {
+		return groupsShape
+	}
+	return s
+}
+
+// tidyGroupName returns a name that a group can have, and why it differs from the source's.
+func tidyGroupName(text string) (name, reason string) {
+	name, _ = iam.TidyText(strings.Join(strings.Fields(text), " "), iam.MaxGroupName)
+	if name = resource.GroupName(name); name != text {
+		reason = "is too long or has characters that are not allowed, and was changed"
+	}
+	return name, reason
 }
 
 // order is the order in which the rows of a table must be sent, for a query. Parents come before the groups inside them. Older
 // groups come before newer ones, so that a renamed group has given up its name when a new group takes it.
 func (t *table) order() string {
-	if t.tableSpec == groupsShape {
+	if t.tableSpec == groupsShape && t.reads("details") {
 		return `depth, substring(details FROM '"created_at":"([^"]*)Z"') COLLATE "C", id`
 	}
 	return t.column("id")
 }
 
 func (r *row) group() (g api.ImportGroup) {
+	if !r.table.reads("details") {
+		return api.ImportGroup{ID: r.id("id", groupsShape), Name: r.named(), Description: r.text("description")}
+	}
 	r.decode("details", r.must("details"), &g)
 	g.ID = r.must("id")
 	return g
 }
 
-// allGroups reads the groups of an export, in their order.
+// allGroups reads the groups, in their order.
 func (r *reader) allGroups(ctx context.Context, conn *pgx.Conn) ([]*row, error) {
 	t := r.source.tables[groupsShape]
 	if t == nil {
 		return nil, nil
 	}
-	return r.collect(ctx, conn, t, "SELECT "+t.selected()+" FROM "+t.sql()+" ORDER BY "+t.order(), pgx.QueryResultFormats{pgx.TextFormatCode})
+	all, err := r.collect(ctx, conn, t, "SELECT "+t.selected()+" FROM "+t.sql()+" WHERE true"+t.held()+" ORDER BY "+t.order(), pgx.QueryResultFormats{pgx.TextFormatCode})
+	if err != nil {
+		return nil, err
+	}
+	return all, r.nameRows(ctx, conn, t, all)
 }
 
 // steadilyAllGroups is allGroups in the reader's own snapshot.
@@ -162,7 +187,7 @@ func (r *reader) steadilyAllGroups(ctx context.Context) (all []*row, err error) 
 	return all, err
 }
 
-// groups sends the groups of an export. An import that is interrupted among them sends all of them again.
+// groups sends the groups. An import that is interrupted among them sends all of them again.
 func (r *reader) groups(ctx context.Context, out chan<- *batch) error {
 	all, err := r.steadilyAllGroups(ctx)
 	if err != nil {

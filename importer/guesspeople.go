@@ -13,11 +13,11 @@ import (
 )
 
 // sideTableWords are in the names of tables that hold a program's own operators, or copies of its users.
-var sideTableWords = []string{"dashboard", "admin", "admins", "backup", "bak", "old", "copy", "tmp", "temp", "history", "archive", "audit", "log", "pending"}
+var sideTableWords = []string{"dashboard", "admin", "admins", "backup", "bak", "old", "copy", "tmp", "temp", "history", "archive", "audit", "log", "pending", "register"}
 
 // hasAccounts tells whether a table has passwords, and names to sign in with.
 func (o outline) hasAccounts() bool {
-	return nearest("password_hash", o.columns) != "" && (nearest("username", o.columns) != "" || nearest("email", o.columns) != "")
+	return nearest("password_hash", o.columns) != "" && (nearest("username", o.columns) != "" || nearest("email", o.columns) != "" || o.noun() == "user")
 }
 
 // countAccounts counts the first rows of each table that may hold the users. A table that may not be read counts as having one row.
@@ -60,7 +60,16 @@ func (all outlines) people() string {
 			best, bestRank = o.name, rank
 		}
 	}
-	return cmp.Or(best, named)
+	shortest := ""
+	for _, o := range all { // its passwords may be in another table
+		if o.noun() == "user" && (shortest == "" || len(o.name) < len(shortest)) {
+			shortest = o.name
+		}
+	}
+	if len(bestRank) > 0 && bestRank[0] == 0 && !hasWord(best, "user", "users") { // an empty table of mail servers, say
+		return cmp.Or(named, shortest, best)
+	}
+	return cmp.Or(best, named, shortest)
 }
 
 func hasWord(name string, words ...string) bool {

@@ -67,6 +67,7 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	}
 	send.waits = o.Patience
 	send.chooseFactorRule(s)
+	send.source = s
 	read := &reader{source: s, sessions: o.Sessions, dryRun: o.DryRun, divisible: o.OnConflict != api.ConflictFail, rows: o.Batch, patience: o.Patience, say: o.Say}
 	passed, err := read.passed(ctx, from)
 	if err != nil {
@@ -116,6 +117,8 @@ type sender struct {
 	state  api.ImportState
 	report *Report
 	pace   pace
+
+	source *Source // nil for a file
 
 	// See chooseFactorRule.
 	keepFactorOwners bool
@@ -217,6 +220,14 @@ func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	if r.Cursor == r.After && !r.DryRun {
 		return answer, nil // nothing but rows that cannot be represented, before the first id that can
 	}
+	notes, err := s.keepOwnScopes(ctx, r.Roles)
+	if err != nil {
+		return answer, err
+	}
+	groupNotes, err := s.noteSharedGroups(ctx, r.Groups)
+	if err != nil {
+		return answer, err
+	}
 	key := iam.NewID().String()
 	err = s.steadily(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		answer, err = c.WithIdempotencyKey(key).Import(ctx, r)
@@ -231,6 +242,7 @@ func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	if err != nil {
 		return answer, s.refusal(err)
 	}
+	answer.Notes = slices.Concat(answer.Notes, notes, groupNotes)
 	if r.DryRun {
 		answer.Notes = slices.DeleteFunc(answer.Notes, premature)
 		return answer, nil

@@ -54,7 +54,7 @@ func (s *Source) keysOf(t *table) error {
 
 // reference completes a column that refers to a row whose key has several columns.
 func (s *Source) reference(t *table, field string) error {
-	to := s.tables[map[string]*tableSpec{"user_id": usersShape, "role_id": rolesShape, "scope_id": scopesShape, "service_client_id": clientsShape}[field]]
+	to := s.tables[map[string]*tableSpec{"user_id": usersShape, "role_id": rolesShape, "group_id": mappedGroupsShape, "scope_id": scopesShape, "service_client_id": clientsShape}[field]]
 	if to == nil || len(to.keys["id"]) == 0 {
 		return nil
 	}
@@ -81,7 +81,7 @@ func (s *Source) identify(ctx context.Context, conn *pgx.Conn) error {
 	if users == nil || users.native() {
 		return nil
 	}
-	if slices.Contains([]string{"text", "character varying", "character"}, users.kind("id")) {
+	if slices.Contains([]string{"text", "character varying", "bpchar"}, users.kind("id")) {
 		var uuids, filled bool
 		err := conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+users.sql()+" WHERE "+users.column("id")+"::text ~ '^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$'), EXISTS (SELECT FROM "+users.sql()+")").
 			Scan(&uuids, &filled)

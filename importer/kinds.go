@@ -57,7 +57,7 @@ func init() {
 			request: listOf((*row).group, func(r *api.ImportRequest) *[]api.ImportGroup { return &r.Groups }, func(g *api.ImportGroup) string { return g.ID }),
 		},
 		{
-			shape: usersShape, parts: []*tableSpec{userRolesShape, appsShape, identitiesShape}, beside: []*target{besideUsers, factorsTable}, verify: verifyUsers,
+			shape: usersShape, parts: []*tableSpec{userRolesShape, userGroupsShape, appsShape, identitiesShape}, beside: []*target{besideUsers, factorsTable}, verify: verifyUsers,
 			export:  groupOf(userKind, usersTable, userRolesTable, besideUsers),
 			request: listOf((*row).user, func(r *api.ImportRequest) *[]api.ImportUser { return &r.Users }, func(u *api.ImportUser) string { return u.ID }),
 		},
@@ -92,7 +92,7 @@ func init() {
 func (s *tableSpec) rowKind() *rowKind {
 	for _, k := range rowKinds {
 		isBeside := func(t *target) bool { return t.name == s.name }
-		if k.shape == s || slices.Contains(k.parts, s) || slices.ContainsFunc(k.beside, isBeside) {
+		if k.shape == s.planned() || slices.Contains(k.parts, s) || slices.ContainsFunc(k.beside, isBeside) {
 			return k
 		}
 	}

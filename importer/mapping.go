@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
@@ -24,6 +25,10 @@ type Mapping struct {
 	// SecondFactors has the tables of second factors that are not imported. Each has the name of its column with the user's ID, a
 	// SELECT with the column user_id, or the word "ignored".
 	SecondFactors map[string]string `yaml:"second_factors"`
+	// Decisions says what the other tables, columns and settings that refer to users mean. See [Question].
+	Decisions map[string]Decision `yaml:"decisions"`
+	// UsersTable chooses the table of users for a new mapping. It is not part of the file.
+	UsersTable string `yaml:"-"`
 }
 
 // TableMapping is a table of the documented schema as the source has it. No table at all leaves it out.
@@ -43,13 +48,20 @@ func ReadMapping(path string) (m Mapping, err error) {
 	if err != nil {
 		return m, fmt.Errorf("the mapping cannot be read: %w", err)
 	}
-	decoder := yaml.NewDecoder(bytes.NewReader(textfile.Decode(text)))
-	decoder.KnownFields(true)
-	if err := decoder.Decode(&m); err != nil && !errors.Is(err, io.EOF) {
+	if m, err = parseMapping(textfile.Decode(text)); err != nil {
 		return m, fmt.Errorf("the mapping %s cannot be read: %s", path, strings.ReplaceAll(strings.TrimPrefix(err.Error(), "yaml: "), "\n", " "))
 	}
 	if err := m.check(); err != nil {
 		return m, fmt.Errorf("the mapping %s %w", path, err)
+	}
+	return m, nil
+}
+
+func parseMapping(text []byte) (m Mapping, err error) {
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	decoder.KnownFields(true)
+	if err := decoder.Decode(&m); !errors.Is(err, io.EOF) {
+		return m, err
 	}
 	return m, nil
 }
@@ -85,7 +97,17 @@ func (m Mapping) table(s *tableSpec) string {
 	if t := m.Tables[s.name].Table; t != nil {
 		return *t
 	}
+	if m.omitsGroups(s) {
+		return ""
+	}
 	return s.name
+}
+
+// omitsGroups tells whether a table is one of groups that the mapping does not list. Such a table is never read, because many
+// mappings import a table called "groups" as roles.
+func (m Mapping) omitsGroups(s *tableSpec) bool {
+	_, isListed := m.Tables[s.name]
+	return !isListed && (s == mappedGroupsShape || s == userGroupsShape)
 }
 
 // column is what the source calls a column; "" where it is left out.
@@ -104,6 +126,13 @@ func (m Mapping) column(s *tableSpec, name string) string {
 // and the others are guessed where possible.
 func (s *Source) WriteMapping(out io.Writer) error {
 	var w strings.Builder
+	s.writeTables(&w)
+	s.writeDecisions(&w)
+	_, err := io.WriteString(out, w.String())
+	return err
+}
+
+func (s *Source) writeTables(w *strings.Builder) {
 	w.WriteString(`# The table and column names of the source database, for keystone import --mapping.
 # On the left is the name that Keystone expects. On the right is the name in your database.
 # If both names are the same, the line can stay commented out. To skip a table or a column, set the right side to "".
@@ -111,21 +140,22 @@ func (s *Source) WriteMapping(out io.Writer) error {
 
 `)
 	if s.mapping.Schema != "" {
-		fmt.Fprintf(&w, "schema: %s\n\n", yamlText(s.mapping.Schema))
+		fmt.Fprintf(w, "schema: %s\n\n", yamlText(s.mapping.Schema))
 	} else {
 		w.WriteString("# schema: public\n\n")
 	}
-	fmt.Fprintf(&w, "# The database has the tables %s.\n\n", listed(s.outlines.names(), 100))
-	if s.catalogue[roleScopesShape.name] == nil {
-		fmt.Fprintf(&w, "# With the following setting, administrators of the old system become administrators of Keystone.\n%sadministrators: true\n\n", comment(!s.mapping.Administrators))
+	fmt.Fprintf(w, "# The database has the tables %s.\n\n", listed(s.outlines.names(), 100))
+	if hint := s.otherSchemaHint(); hint != "" {
+		fmt.Fprintf(w, "# %s.\n\n", hint)
+	}
+	if s.catalogue[roleScopesShape.name] == nil || s.mapping.Administrators {
+		fmt.Fprintf(w, "# With the following setting, administrators of the old system become administrators of Keystone.\n%sadministrators: true\n\n", comment(!s.mapping.Administrators))
 	}
 	w.WriteString("tables:\n")
 	for _, shape := range shapes {
-		s.writeTable(&w, shape)
+		s.writeTable(w, shape)
 	}
-	s.writeFactorTables(&w)
-	_, err := io.WriteString(out, w.String())
-	return err
+	s.writeFactorTables(w)
 }
 
 func (s *Source) writeTable(w *strings.Builder, shape *tableSpec) {
@@ -159,6 +189,9 @@ func (s *Source) writeTable(w *strings.Builder, shape *tableSpec) {
 		remark, missing := "", false
 		if !found.has(theirs) {
 			guess := nearest(f.name, found.free(used))
+			if linked := s.guessedColumns[shape][f.name]; found.has(linked) && (guess == "" || shape != usersShape) {
+				guess = linked
+			}
 			if guess == "" && f.name == "id" {
 				guess = found.key()
 			}
@@ -198,6 +231,7 @@ const accessHeading = `    access: # the columns that decide who may sign in
       #   COLUMN: valid_until      the column has the time at which access ends
       #   COLUMN: second_factor    the password alone does not sign in if the column is true or set
       #   COLUMN: must_change_password  the user must choose a new password if the column is true or set
+      #   COLUMN: password_valid_until  the user must choose a new password if the column's time has passed
       #   COLUMN: ignored          the column has no effect on sign-in
       #   COLUMN: [value, value]   sign-in is allowed only if the column has one of these values
 `
@@ -230,7 +264,7 @@ func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relati
 		case clear && fits:
 			fmt.Fprintf(w, "      # %s: %s\n", yamlText(a.name), g.yaml())
 		default:
-			fmt.Fprintf(w, "      %s: %s # a guess, please check: sign-in is refused if the column %[1]s is true or set\n", yamlText(a.name), accessBlocked)
+			fmt.Fprintf(w, "      # %s: see \"decisions\" below\n", yamlText(a.name))
 		}
 	}
 }
@@ -271,7 +305,7 @@ func listed(names []string, most int) string {
 			break
 		}
 		quoted = append(quoted, strings.Map(func(r rune) rune {
-			if r < ' ' {
+			if !unicode.IsGraphic(r) {
 				return '?'
 			}
 			return r
@@ -283,15 +317,15 @@ func listed(names []string, most int) string {
 // synonyms are names that other systems use for what the documented schema has.
 var synonyms = map[string][]string{
 	"users":               {"accounts", "user", "people", "members", "authuser", "aspnetusers", "userentity", "appusers", "appuser", "customers"},
-	"roles":               {"role", "groups", "authgroup", "aspnetroles", "keycloakrole"},
 	"scopes":              {"scope", "permissions"},
 	"service_clients":     {"clients", "oauthclients", "applications"},
-	"user_roles":          {"usergroups", "authusergroups", "accountroles", "accountgroups", "groupmembers", "memberships", "usersroles", "rolesusers", "aspnetuserroles", "userrolemapping"},
 	"role_scopes":         {"rolepermissions", "rolesscopes", "rolehaspermissions"},
 	"username":            {"login", "loginname", "handle", "userlogin", "loginid", "accountname"},
 	"email":               {"mail", "emailaddress", "useremail", "mailaddress"},
-	"password_hash":       {"password", "passwd", "hash", "passwordhash", "encryptedpassword", "hashedpassword", "passworddigest", "cryptedpassword", "passhash", "pwdhash", "pwhash", "userpass", "userpassword", "pwd", "pass"},
+	"password_hash":       {"password", "passwd", "hash", "passwordhash", "encryptedpassword", "hashedpassword", "passworddigest", "cryptedpassword", "passhash", "pwdhash", "pwhash", "userpass", "userpassword", "pwd", "pass", "passwordencrypted", "passwordbcrypt", "bcryptpassword", "passcrypted", "passcrypt"},
 	"name":                {"title", "rolename", "groupname", "label"},
+	"salt":                {"passwordsalt", "passsalt", "pwdsalt", "usersalt"},
+	"password_algorithm":  {"algorithm"},
 	"first_name":          {"givenname"},
 	"last_name":           {"surname", "familyname"},
 	"display_name":        {"fullname", "nickname", "name"},

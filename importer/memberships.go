@@ -66,7 +66,8 @@ func (v *verifier) memberships(f *findings, s *api.ImportUser, here *iam.User) {
 	}
 	f.differ("roles", !v.sameNames(roles, here.Roles) && !v.sameNames(roles, backed.Roles))
 	f.differ("groups", (s.Groups != nil || v.detailed) && !sameGroups(here) && !sameGroups(backed))
-	if !v.detailed && s.Memberships == nil {
+	f.differ("expires_at", v.hasExpiry && !v.detailed && s.ExpiresAt.IsZero() && here.ExpiresAt != 0)
+	if record, _ := v.now.Imported(iam.ImportUser, here.ID); !v.detailed && s.Memberships == nil && len(record.Memberships) == 0 {
 		return
 	}
 	ends := func(all []api.ImportMembership) map[[2]string]int64 {

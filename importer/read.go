@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -362,49 +361,15 @@ func (r *reader) link(ctx context.Context, conn *pgx.Conn, t *table, page []*row
 		if err := r.addIdentities(ctx, conn, t, page); err != nil {
 			return err
 		}
-	}
-	if t.tableSpec == rolesShape || t.tableSpec == scopesShape {
-		own, err := r.namesOf(ctx, conn, t)
-		if err != nil {
+		if err := r.addLinkedFacts(ctx, conn, t, page); err != nil {
 			return err
 		}
-		for _, one := range page {
-			id, _ := one.value("id")
-			if _, ok := one.value("name"); ok && own[id] == "" && !one.gone {
-				one.refuse("name", "contains characters that Keystone does not allow. Replacing these characters would give the same name as another row. Change the name in the source database")
-			}
-		}
+	}
+	if err := r.nameRows(ctx, conn, t, page); err != nil {
+		return err
 	}
 	of, named := t.tableSpec.linked()
-	links := r.source.tables[of]
-	if of == nil || links == nil || r.source.tables[named] == nil {
-		return nil
-	}
-	names, err := r.namesOf(ctx, conn, r.source.tables[named])
-	if err != nil {
-		return err
-	}
-	byID, ids := byIDs(page)
-	owner, other := of.fields[0].name, of.fields[1].name
-	sql := fmt.Sprintf("SELECT %s, %s FROM %s WHERE %s%s ORDER BY 1, 2", links.column(owner), links.column(other), links.sql(), links.ownedBy(owner, t), links.held())
-	rows, err := conn.Query(ctx, sql, pgx.QueryResultFormats{pgx.TextFormatCode}, ids)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		values := rows.RawValues()
-		one := byID[string(values[0])]
-		if one == nil {
-			continue
-		}
-		if name, ok := names[string(values[1])]; ok {
-			one.names = append(one.names, name)
-		} else {
-			one.unknown++
-		}
-	}
-	return rows.Err()
+	return r.addNames(ctx, conn, page, of, named)
 }
 
 // byIDs are the rows by their ids, and the ids in the order of the rows.
@@ -424,36 +389,4 @@ func (t *table) ownedBy(owner string, of *table) string {
 		return t.column(owner) + "::text = ANY ($1::text[])"
 	}
 	return t.column(owner) + " = ANY (CAST($1::text[] AS " + t.kind(owner) + "[]))"
-}
-
-// namesOf returns the names of all roles or scopes, of which there are few.
-func (r *reader) namesOf(ctx context.Context, conn *pgx.Conn, t *table) (map[string]string, error) {
-	if all, ok := r.names[t.tableSpec]; ok {
-		return all, nil
-	}
-	sql := fmt.Sprintf("SELECT %s, %s FROM %s WHERE %s IS NOT NULL%s", t.column("id"), t.column("name"), t.sql(), t.column("name"), t.held())
-	rows, err := conn.Query(ctx, sql, pgx.QueryResultFormats{pgx.TextFormatCode})
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	all, taken, changed := map[string]string{}, map[string]bool{}, map[string]string{}
-	for rows.Next() {
-		id, name := string(rows.RawValues()[0]), string(rows.RawValues()[1])
-		if tidy, reason := t.nameOf(name); reason != "" {
-			changed[id] = tidy
-		} else {
-			all[id], taken[name] = name, true
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(changed)) { // a renamed row must not get another row's permissions
-		if name := changed[id]; !taken[name] {
-			all[id], taken[name] = name, true
-		}
-	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	r.names[t.tableSpec] = all
-	return all, nil
 }

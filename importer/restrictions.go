@@ -2,7 +2,6 @@ package importer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -30,6 +29,8 @@ func guessDemand(users *relation, a attribute) string {
 	_, testable := gate{a, Access{Rule: accessSecondFactor}}.sql()
 	switch restriction := column.Restricts("true"); {
 	case !testable:
+	case nameIs(passwordEndName, a.name) && (a.category == "D" || (a.kind == "bigint" && !hasWord(a.name, "days", "expired"))):
+		return accessPasswordUntil
 	case a.name == flag, flag == "" && a.name == nearest("totp_secret", names):
 		return accessSecondFactor
 	case a.category != "B":
@@ -41,19 +42,19 @@ func guessDemand(users *relation, a attribute) string {
 	return ""
 }
 
-// reviewIgnoredColumns refuses the columns of users that restrict somebody and that the mapping says nothing about. It returns gates
+// reviewIgnoredColumns returns an error for each of the columns of users that restrict somebody and that the mapping says nothing about. It returns gates
 // for the columns that restrict nobody yet, because they may begin to while a sync runs. With ids, it looks only at those users.
-func (s *Source) reviewIgnoredColumns(ctx context.Context, conn *pgx.Conn, t *table, ids []string) (gates []gate, err error) {
-	var undecided []error
+func (s *Source) reviewIgnoredColumns(ctx context.Context, conn *pgx.Conn, t *table, ids []string) (gates []gate, undecided []error, err error) {
+	rules := s.accessRulesOf(t)
 	for _, a := range t.relation.columns {
-		_, said := s.mapping.Tables[usersShape.name].Access[a.name]
+		_, said := rules[a.name]
 		if rule, _ := guessAccess(a); said || t.hasGate(a.name) || rule != accessIgnored || slices.Contains(t.columns, a.name) || explainsStatus(t.relation, a) {
 			continue
 		}
 		var restriction accountstate.Restriction
 		if !s.readsAppsFrom(t.relation, a.name) {
 			if restriction, err = findRestriction(ctx, conn, t, a, ids); err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 		}
 		if restriction != accountstate.NoRestriction {
@@ -62,7 +63,7 @@ func (s *Source) reviewIgnoredColumns(ctx context.Context, conn *pgx.Conn, t *ta
 			gates = append(gates, gate{a, Access{Rule: rule}})
 		}
 	}
-	return gates, errors.Join(undecided...)
+	return gates, undecided, nil
 }
 
 // explainsStatus tells whether a column only describes a status that another column has, as ban_reason does beside banned, and
@@ -90,6 +91,9 @@ func (s *Source) readsAppsFrom(users *relation, column string) bool {
 func findRestriction(ctx context.Context, conn *pgx.Conn, t *table, a attribute, ids []string) (accountstate.Restriction, error) {
 	const most = 50
 	column, isText := accountstate.ColumnNamed(a.name), a.category == "S" || a.category == "E"
+	if nameIs(passwordEndName, a.name) && a.category != "B" && guessDemand(t.relation, a) == "" {
+		column.Suggests = accountstate.PasswordRule
+	}
 	if a.readable && a.isJSON() && column.Suggests == accountstate.NoRestriction {
 		return findRestrictionInJSON(ctx, conn, t, a, ids)
 	}
@@ -148,9 +152,8 @@ type undecidedColumnError struct {
 
 func (e undecidedColumnError) Error() string {
 	if e.isJSON {
-		return fmt.Sprintf("the JSON in the column %s of the table %s seems to have %s, which the import would drop. Create a mapping file with \"keystone import mapping\". "+
-			"Under tables.users.access, set %s to ignored. To keep the restriction, also select its field as a column in tables.users.query, and give that column a rule",
-			e.column, e.table, e.restriction, yamlText(e.column))
+		return fmt.Sprintf("the JSON in the column %s of the table %s seems to have %s, which the import would drop. "+
+			"To decide about it, run keystone import --dry-run", e.column, e.table, e.restriction)
 	}
 	keep := "blocked, which disables the users who have a value there"
 	switch e.restriction {

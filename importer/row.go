@@ -23,6 +23,11 @@ type row struct {
 	names   []string // of what it is linked to
 	unknown int      // links to what is not there
 
+	ownName string                 // of a scope, role or group: see namesOf
+	groups  []string               // of a user; nil where the mapping has none
+	ends    []api.ImportMembership // of a user's roles and groups
+	expires time.Time
+
 	apps []api.ImportApp // of a user; nil where the source has no table of them
 	// identities are who a user is at identity providers; nil where the source has no table of them.
 	identities []api.ImportIdentity
@@ -121,6 +126,9 @@ func (r *row) passwordHash() string {
 // named reads the name of a role or scope.
 func (r *row) named() string {
 	name, reason := r.table.nameOf(r.must("name"))
+	if r.ownName != "" && r.ownName != name {
+		name, reason = r.ownName, "was changed to \""+r.ownName+"\", because another "+r.table.tableSpec.kind+" has the same name. This keeps their members and permissions apart"
+	}
 	r.keep("name", reason)
 	return name
 }
@@ -131,6 +139,9 @@ const allowAdministrators = "put \"administrators: true\" in a mapping file (see
 
 // nameOf is what a role or scope is called here, and why that is not its name at the source.
 func (t *table) nameOf(text string) (name, reason string) {
+	if t.tableSpec == groupsShape {
+		return tidyGroupName(text)
+	}
 	if t.tableSpec == rolesShape && t.elsewhere && text == iam.RoleAdmin {
 		return appAdmin, "the role " + iam.RoleAdmin + " was renamed to " + appAdmin + ", so that it gives no administrative rights in Keystone. " +
 			"To keep the name and grant those rights, " + allowAdministrators

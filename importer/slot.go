@@ -101,6 +101,8 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 		return "", &unfit{"the source is a standby: connect to its primary to use logical replication"}
 	case len(s.factorTables()) > 0:
 		return "", &unfit{"the sync can only poll the second factors in the table " + s.factorTables()[0].relation.name}
+	case len(s.decided) > 0:
+		return "", &unfit{"the sync can only poll " + s.decided[0].key + ", which the mapping lists under \"decisions\""}
 	case level != "logical":
 		return "", &unfit{"the source has wal_level = " + level + ". To use logical replication, set wal_level = logical " +
 			"(on Amazon RDS and Aurora: rds.logical_replication = 1) and restart the source"}

@@ -36,6 +36,12 @@ type Source struct {
 	tables    map[*tableSpec]*table // that are read
 	counts    map[*tableSpec]int64  // their rows
 
+	accounting
+	allSchemas     outlines                         // the tables of the whole database
+	guessedColumns map[*tableSpec]map[string]string // by documented names
+	draft          draft
+	isDraft        bool // it is planned only to write a mapping
+
 	audited       auditedFactors
 	unaudited     *table   // the users of audited.unaudited
 	strictFactors bool     // they need a setup code
@@ -50,7 +56,7 @@ const sourceTimeout = 15 * time.Second
 
 // Inspect connects to a source and reads its catalog, without requiring any table to exist.
 func Inspect(ctx context.Context, url string, m Mapping) (*Source, error) {
-	return inspect(ctx, url, m, func(*Source, *pgx.Conn) error { return nil })
+	return inspect(ctx, url, m, func(s *Source, conn *pgx.Conn) error { return s.makeDraft(ctx, conn) })
 }
 
 // Open is Inspect for a source that is to be imported. Its error says in one sentence what stands in the way.
@@ -81,6 +87,12 @@ func inspect(ctx context.Context, address string, m Mapping, then func(*Source, 
 	}
 	s := &Source{config: config, mapping: m, path: at.path, schema: at.schema, user: config.User, counts: map[*tableSpec]int64{}}
 	conn, err := dial(ctx, config)
+	if err == nil && conn.PgConn().ParameterStatus("server_encoding") == "SQL_ASCII" {
+		// Such a database holds any bytes, and fails a whole query for one that is not UTF-8. So the reader checks each value itself.
+		_ = conn.Close(ctx)
+		config.RuntimeParams["client_encoding"] = "SQL_ASCII"
+		conn, err = dial(ctx, config)
+	}
 	if err == nil {
 		defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
 		if err = s.read(ctx, conn); err == nil {

@@ -215,6 +215,7 @@ func (y *syncer) begin(ctx context.Context) (err error) {
 
 func (y *syncer) run(ctx context.Context) error {
 	y.send.chooseFactorRule(y.source)
+	y.send.source = y.source
 	why := "you chose polling"
 	if y.o.Method != SyncPolling {
 		fresh, err := y.prepare(ctx)

@@ -28,7 +28,7 @@ func (y *syncer) reviewSource(ctx context.Context) error {
 	})
 }
 
-// reviewTablesWhenDue looks for second factors and a ban on keystone login in the tables that the sync does not follow.
+// reviewTablesWhenDue looks for restrictions, second factors and a ban on keystone login in the tables that the sync does not follow.
 // conn must not be in a transaction.
 func (y *syncer) reviewTablesWhenDue(ctx context.Context, conn *pgx.Conn) error {
 	if time.Since(y.tablesReviewed) < max(y.o.FullEvery, guardEvery) {
@@ -45,7 +45,10 @@ func (y *syncer) reviewTablesWhenDue(ctx context.Context, conn *pgx.Conn) error 
 	if err := y.source.reviewAuditedFactors(ctx, conn); err != nil {
 		return err
 	}
-	return y.source.reviewFactorTables(ctx, conn, now.outlines)
+	if err := y.source.reviewFactorTables(ctx, conn, now.outlines); err != nil {
+		return err
+	}
+	return y.source.reviewLinkedTables(ctx, conn, now.allSchemas)
 }
 
 // reviewUsers looks for restrictions in the columns that the sync ignores, including new columns. With nil ids it looks at all users.
@@ -65,11 +68,11 @@ func (s *Source) reviewUsers(ctx context.Context, conn *pgx.Conn, ids []string) 
 			return newStatusColumnError{now.relation.name, a.name}
 		}
 	}
-	_, err = s.reviewIgnoredColumns(ctx, conn, &now, ids)
-	if ids != nil && errors.As(err, new(undecidedColumnError)) { // only the whole column shows whether it is free text
-		_, err = s.reviewIgnoredColumns(ctx, conn, &now, nil)
+	_, undecided, err := s.reviewIgnoredColumns(ctx, conn, &now, ids)
+	if ids != nil && len(undecided) > 0 { // only the whole column shows whether it is free text
+		_, undecided, err = s.reviewIgnoredColumns(ctx, conn, &now, nil)
 	}
-	return err
+	return errors.Join(append(undecided, err)...)
 }
 
 func (t *table) hasGate(column string) bool {

@@ -120,6 +120,12 @@ var (
 
 	roleScopesShape = links("role_scopes", "role_id", "scope_id")
 	userRolesShape  = links("user_roles", "user_id", "role_id")
+	// mappedGroupsShape is an application's own table of groups. Once planned, it takes the place of groupsShape.
+	mappedGroupsShape = &tableSpec{
+		name: "groups", kind: "group", optional: true,
+		fields: []field{{name: "id", form: asID, essential: true}, {name: "name", essential: true}, {name: "description"}},
+	}
+	userGroupsShape = links("user_groups", "user_id", "group_id")
 	// appsShape is the authenticator apps of users.
 	appsShape = &tableSpec{
 		name: "authenticator_apps", optional: true,
@@ -150,6 +156,7 @@ var (
 	// shapes are the tables that a mapping can name.
 	shapes = []*tableSpec{
 		scopesShape, rolesShape, roleScopesShape, usersShape, userRolesShape, appsShape, identitiesShape, clientsShape, clientScopesShape, tokensShape,
+		mappedGroupsShape, userGroupsShape,
 	}
 )
 

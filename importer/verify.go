@@ -81,6 +81,8 @@ func (f *findings) differ(field string, differs bool) {
 
 // verifier holds the state of one comparison.
 type verifier struct {
+	hasExpiry bool // the source says when accounts end
+
 	o      VerifyOptions
 	now    *side
 	report *Verification
@@ -168,6 +170,7 @@ func Verify(ctx context.Context, source *Source, snapshot *Snapshot, o VerifyOpt
 		state, _ := now.Import(o.Name)
 		source.recallFactorRule(state.StrictFactors)
 		v := &verifier{o: o, now: now, report: report, names: map[iam.ID]string{}, derived: source.identity != "", exported: source.exported, detailed: source.detailed}
+		v.hasExpiry = len(source.expiryQueries) > 0
 		return v.run(ctx, r)
 	})
 	if err != nil {
@@ -203,9 +206,9 @@ func verifyRoles(ctx context.Context, v *verifier, r *reader) error {
 		func(s *api.ImportRole) string { return s.Name }, func(r *iam.Role) (string, iam.ID) { return r.Name, r.ID }, v.role)
 }
 
-// verifyGroups compares the groups of an export. Other sources have none.
+// verifyGroups compares the groups, if the source has any.
 func verifyGroups(ctx context.Context, v *verifier, r *reader) error {
-	if !v.exported {
+	if !v.exported && r.source.tables[groupsShape] == nil {
 		return nil
 	}
 	return byName(v, iam.ImportGroup, rowsOf(ctx, r, groupsShape, (*row).group), groupKind.all(v.now),

@@ -12,7 +12,7 @@ func (v *verifier) group(s *api.ImportGroup, here *iam.Group) (f findings) {
 	id, _ := iam.ParseID(s.ID)
 	record, _ := v.now.Imported(iam.ImportGroup, id)
 	first, brought := v.now.Imported(iam.ImportGroup, here.ID)
-	keepsOwn := !v.o.Strict && record.Adopted && (!brought || first.Adopted)
+	keepsOwn := !v.o.Strict && (!v.exported || (record.Adopted && (!brought || first.Adopted)))
 	differ := func(field string, empty, differs bool) { f.differ(field, differs && !(keepsOwn && empty)) }
 
 	provider, _ := v.now.Provider(here.Provider)

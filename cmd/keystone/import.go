@@ -64,6 +64,7 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	f.StringVar(&run.o.Name, "name", "", "name of the import (default: derived from the database or the file name). The cluster stores the import's progress under this name")
 	f.StringVar(&batch, "batch", "1000", "number of rows to send in each request, from 1 to 2000")
 	f.StringVar(&run.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
+	f.StringArray("answer", nil, answerUsage)
 	run.file.addFlags(f)
 	addMostSuspendedFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
@@ -166,7 +167,7 @@ func (r *importRun) do(cmd *cobra.Command) error {
 	if r.o.Nodes, err = importNodes(cmd); err != nil {
 		return err
 	}
-	source, err := importer.Open(ctx, url, mapping)
+	source, err := openSource(ctx, cmd, url, mapping)
 	if err != nil {
 		return err
 	}
@@ -240,32 +241,6 @@ func notesTo[N any](path string) (write func(N) error, closeFile func(), err err
 		return nil
 	}
 	return write, func() { _ = file.Close() }, nil
-}
-
-func importMappingCommand() *cobra.Command {
-	cmd := sourceFlags(&cobra.Command{
-		Use:   "mapping",
-		Short: "Print a mapping file for a database with different table or column names",
-		Long: `Reads the table and column names of a database and prints a mapping file for "keystone import --mapping". The file has
-one line for each table and column that Keystone expects, with the best match from your database. Check these guesses.
-Lines that need no mapping, because both names are the same, are commented out. The page "PostgreSQL schema" in the
-documentation lists the names that Keystone expects.`,
-		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import mapping > mapping.yaml
-  keystone import mapping --from postgres://app@db.example.org/app --schema auth`,
-		Args: cobra.NoArgs,
-	})
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		url, mapping, err := sourceOf(cmd)
-		if err != nil {
-			return err
-		}
-		source, err := importer.Inspect(cmd.Context(), url, mapping)
-		if err != nil {
-			return err
-		}
-		return source.WriteMapping(cli.Data(cmd.OutOrStdout()))
-	}
-	return cmd
 }
 
 func importTestLoginCommand() *cobra.Command {

@@ -1,0 +1,255 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/internal/wire/accountstate"
+)
+
+// askAboutGrants asks about the roles and groups that the mapping leaves out, or would give to too many people.
+func (s *Source) askAboutGrants(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	if s.exported {
+		return nil
+	}
+	s.checkMappedLinks(v)
+	grants, err := v.grantsWithoutRivals(ctx, conn)
+	if err != nil {
+		return err
+	}
+	for _, g := range grants {
+		if _, decided := s.mapping.decision(g.table.title); decided && g.table.via != nil {
+			continue
+		}
+		if g.table.unread || (g.target != nil && g.target.hidden) {
+			s.askAboutHidden(g.table, true)
+		} else if err := s.askAboutGrant(ctx, conn, v, g); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// grantsWithoutRivals returns all grants. If two tables with rows link users to the same roles or groups, neither is sure.
+func (v *survey) grantsWithoutRivals(ctx context.Context, conn *pgx.Conn) ([]grant, error) {
+	all, filled := v.grants(), map[int64][]int{}
+	for i, g := range all {
+		if !g.sure || g.target == nil || g.table.isPerson() || !g.table.via.isPerson() || g.table.unread {
+			continue
+		}
+		if g.answer == answerGroups && !strings.Contains(plainName(g.table.name), g.target.noun()) && len(g.places) > 0 {
+			all[i].answer = "" // team_members.org_id only says where the team is
+			continue
+		}
+		if err := conn.QueryRow(ctx, "SELECT NOT EXISTS (SELECT FROM "+g.from+")").Scan(&all[i].empty); err != nil {
+			return nil, err
+		}
+		if !all[i].empty && len(g.places) == 0 {
+			filled[g.target.oid] = append(filled[g.target.oid], i)
+		}
+	}
+	for _, rivals := range filled {
+		for _, i := range rivals {
+			all[i].sure = len(rivals) == 1
+		}
+	}
+	return slices.DeleteFunc(all, func(g grant) bool { return g.answer == "" }), nil
+}
+
+// checkMappedLinks keeps a mapped table of memberships from giving roles to the authors of its rows, or to users who only have the
+// same ID as some other thing.
+func (s *Source) checkMappedLinks(v *survey) {
+	for _, shape := range []*tableSpec{userRolesShape, userGroupsShape} {
+		t := s.tables[shape]
+		if t == nil {
+			continue
+		}
+		user, _ := t.relation.find(t.columns[t.at["user_id"]])
+		for _, r := range v.tables[1:] {
+			if r.linkFilter != "" && t.relation.query == "" && t.relation.name == r.name && r.isLink(user.name) {
+				t.gone = anyOf([]string{t.gone, "(" + r.linkFilter + ") IS NOT TRUE"})
+			}
+			if r.oid != user.originTable || !nameIs(authorName, user.originColumn) {
+				continue
+			}
+			key := r.title + "." + user.originColumn
+			s.ask(Question{
+				Key: key, Choices: []Choice{{answerRoles, "the mapping is right"}, {accessIgnored, "leave these roles out"}},
+				Text: "The mapping gives roles to the users in this column, who seem to be only the authors of its rows. To find the members, write a new mapping.",
+			})
+			if s.mapping.Decisions[key].Rule == accessIgnored {
+				t.gone = "true"
+			}
+		}
+	}
+}
+
+func (s *Source) askAboutGrant(ctx context.Context, conn *pgx.Conn, v *survey, g grant) error {
+	users, links := s.tables[usersShape], s.linksReading(g.fact)
+	means, decided := s.mapping.decision(g.key)
+	switch {
+	case decided && means.isGrant() && links == nil:
+		return s.askAboutMembershipStatus(ctx, conn, v, g, false)
+	case decided && means.Rule == accessIgnored && links != nil:
+		delete(s.tables, links)
+		return nil
+	case decided, links == userGroupsShape, links != nil && len(g.places) == 0:
+		return nil
+	case links == nil && users.readsFact(g.fact) && (!g.isFlag() || s.administersKeystone()):
+		return nil
+	}
+	from := "(" + s.holders(v, g) + ") AS held"
+	who, err := countPeople(ctx, conn, from, "true")
+	if err != nil || (who.count == 0 && (!g.sure || !s.isDraft || !g.table.isPerson())) {
+		return err
+	}
+	var names []string
+	var places int
+	var isShared bool // one role is held in several places
+	const query = "SELECT (array_agg(DISTINCT left(name, 40)))[1:5], count(DISTINCT place), count(DISTINCT (id, place)) > count(DISTINCT id) FROM "
+	if err := conn.QueryRow(ctx, query+from).Scan(&names, &places, &isShared); err != nil {
+		return err
+	}
+	q := Question{Key: g.key, optional: links == nil, Choices: choices(g.answer, answerRoles, answerGroups)}
+	q.Text = fmt.Sprintf("This seems to give %s to %s.", g.answer, who)
+	if len(names) > 0 && (g.sure || !g.value.isJSON()) {
+		q.Text += " The names include " + strings.Join(names, ", ") + "."
+	}
+	// A role that belongs to one tenant needs no separating.
+	hasOwnPlace := g.target != nil && !isShared && slices.ContainsFunc(g.places, func(column string) bool { return slices.Contains(g.target.columns, column) })
+	isLocal := g.answer == answerRoles && len(g.places) > 0 && !hasOwnPlace
+	if isLocal && places == 1 {
+		nowhere, err := countPeople(ctx, conn, from, "place = ''")
+		if err != nil {
+			return err
+		}
+		isLocal = nowhere.count == 0 && links == nil
+	}
+	switch {
+	case isLocal && who.count > 0:
+		q.Text += " Each role counts only for its row's " + strings.Join(g.places, " and ") + "."
+		q.Choices = choices(answerSeparateRoles, answerRoles)
+		if g.sure && g.target == nil {
+			q.guess = answerSeparateRoles
+		}
+	case links != nil:
+		return nil
+	case g.sure:
+		q.guess = g.answer
+	case g.table.isPerson() && g.target == nil && !g.isFlag():
+		q.TakesValues = true // some types of users may be unable to sign in
+	}
+	s.ask(q)
+	return s.askAboutMembershipStatus(ctx, conn, v, g, true)
+}
+
+// askAboutMembershipStatus asks about the columns that may end a membership, such as a status with the value "invited".
+func (s *Source) askAboutMembershipStatus(ctx context.Context, conn *pgx.Conn, v *survey, g grant, optional bool) error {
+	for _, r := range v.tables {
+		isTarget := g.target != nil && r.oid == g.target.oid
+		if r.unread || (!isTarget && !strings.Contains(g.from, " "+r.alias+" ")) {
+			continue
+		}
+		_, doubtful := s.rowGates(r)
+		for _, column := range doubtful {
+			f := r.columnFact(column)
+			if !f.endsMembership() || (isTarget && s.isMappedColumn(f.key)) {
+				continue
+			}
+			who, err := countPeople(ctx, conn, f.from, f.value.expression+" IS NOT NULL")
+			if err != nil {
+				return err
+			}
+			rule, _ := guessAccess(f.value)
+			if hasWord(column, ends...) || hasWord(column, "timeend") {
+				rule = accessValidUntil
+			}
+			q, err := columnQuestion(ctx, conn, f.key, f.from, f.value, rule)
+			if err != nil {
+				return err
+			}
+			if q.optional = optional; who.count > 0 {
+				s.ask(aboutRows(q))
+			}
+		}
+	}
+	return nil
+}
+
+// holdingFact is true for the holders of one role or group.
+func (s *Source) holdingFact(v *survey, g grant, name string) fact {
+	value := attribute{name: name, kind: "boolean", category: "B", expression: "(held.name = " + literal(name) + ")"}
+	return fact{key: g.key + "[" + name + "]", table: g.table, from: "(" + s.holders(v, g) + ") AS held", value: value}
+}
+
+// subjectOf finds what a decision is about: a fact, or the holders of one role or group.
+func (s *Source) subjectOf(v *survey, key string) (fact, bool) {
+	for _, g := range v.grants() {
+		if name, ok := strings.CutPrefix(key, g.key+"["); ok && strings.HasSuffix(name, "]") && g.listsNames() {
+			return s.holdingFact(v, g, strings.TrimSuffix(name, "]")), true
+		}
+	}
+	return v.factNamed(key)
+}
+
+func (g grant) listsNames() bool {
+	return !g.isFlag() && (g.sure || !g.value.isJSON())
+}
+
+// askAboutBlockingRoles asks about roles and groups with a name such as "Banned", by which some applications keep people out.
+func (s *Source) askAboutBlockingRoles(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	pattern := "^(role)?(" + strings.Join(accountstate.WordsFor(accountstate.Disabled, accountstate.Database), "|") + "|deleted|nologin|noaccess)(users?|accounts?|members?)?$"
+	for _, g := range v.grants() {
+		_, hasRule := s.mapping.Tables[usersShape.name].Access[g.column]
+		if s.hasDocumentedSchema() || !g.listsNames() || g.table.unread || (g.target != nil && g.target.hidden) || (hasRule && g.table.via == nil) || s.restrictsBy(g.key) {
+			continue
+		}
+		query := fmt.Sprintf("SELECT DISTINCT name FROM (%s) AS held WHERE translate(name, '_- ', '') ~* $1 AND NOT %s ORDER BY 1", s.holders(v, g), personIdle)
+		rows, _ := conn.Query(ctx, query, pattern) // CollectRows returns its error
+		names, err := pgx.CollectRows(rows, pgx.RowTo[string])
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			f := s.holdingFact(v, g, name)
+			who, err := countPeople(ctx, conn, f.from, f.value.expression)
+			if err != nil {
+				return err
+			}
+			s.ask(Question{
+				Key: f.key, Text: fmt.Sprintf("This role or group may keep out %s.", who),
+				Choices: []Choice{{accessBlocked, "these users can't sign in"}, {accessIgnored, "they can sign in"}},
+			})
+		}
+	}
+	return nil
+}
+
+// nameLocalRoles adds the resource to the name of a role that counts only for that resource.
+func (s *Source) nameLocalRoles() {
+	if t := s.tables[rolesShape]; t != nil && t.relation.has("resource_type") && t.relation.has("resource_id") {
+		t.computed = map[string]string{"name": t.text("name") + " || coalesce(':' || nullif(concat_ws('-', resource_type, resource_id), ''), '')"}
+	}
+}
+
+// noteNesting says where roles or groups are inside others. Applications disagree about who inherits from whom, so that is not imported.
+func (s *Source) noteNesting(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	for _, r := range v.tables {
+		column := r.named("parent", "parentid", "parent"+r.noun(), "parent"+r.noun()+"id")
+		if column == "" || !r.isRolesOrGroups() || r.unread {
+			continue
+		}
+		var isNested bool
+		if err := conn.QueryRow(ctx, fmt.Sprintf("SELECT EXISTS (SELECT FROM %s WHERE btrim(%s::text) NOT IN ('', '0'))", r.qualified(), quoted(column))).Scan(&isNested); err != nil {
+			return err
+		}
+		if isNested {
+			s.remarks = append(s.remarks, "The nesting in "+r.title+"."+column+" is not imported, so people get only their direct memberships.")
+		}
+	}
+	return nil
+}

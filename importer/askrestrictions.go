@@ -1,0 +1,334 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/internal/text/plural"
+	"github.com/keystone-auth/keystone/internal/wire/accountstate"
+)
+
+// headcount is a number of users, with the names of a few.
+type headcount struct {
+	count    int64
+	examples []string
+}
+
+func (h headcount) String() string {
+	if h.count == 0 {
+		return "no user"
+	}
+	names := strings.Join(h.examples, ", ")
+	if h.count > int64(len(h.examples)) {
+		names = "such as " + names
+	}
+	return plural.Count(h.count, "user", "users") + " (" + names + ")"
+}
+
+func countPeople(ctx context.Context, conn *pgx.Conn, from, condition string) (h headcount, err error) {
+	const query = "SELECT count(*), (array_agg(%[2]s ORDER BY %[2]s))[1:3] FROM (SELECT DISTINCT %[1]s, %[2]s FROM %[3]s WHERE %[4]s) AS people"
+	err = conn.QueryRow(ctx, fmt.Sprintf(query, personID, personLogin, from, condition)).Scan(&h.count, &h.examples)
+	return h, err
+}
+
+// valueCounts describes the values of a status in a sentence. It is "" if they could be secrets or free text.
+func valueCounts(ctx context.Context, conn *pgx.Conn, from string, a attribute) (string, error) {
+	const most, longest = 12, 24
+	if a.category == "D" || (a.category != "B" && nameIs(secretName, a.name)) {
+		return "", nil
+	}
+	const query = "SELECT coalesce(left(%s::text, %d), ''), count(*) FROM %s GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT %d"
+	rows, _ := conn.Query(ctx, fmt.Sprintf(query, gate{column: a}.name(), longest+1, from, most+1)) // CollectRows returns its error
+	var isFreeText bool
+	all, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (string, error) {
+		var value string
+		var n int64
+		err := row.Scan(&value, &n)
+		isFreeText = isFreeText || len(value) > longest || (len(value) > 4 && strings.ContainsAny(value, "0123456789{"))
+		return inlineText(value) + " in " + plural.Count(n, "row", "rows"), err
+	})
+	if err != nil || isFreeText || len(all) > most || len(all) == 0 {
+		return "", err
+	}
+	return " Its values are " + strings.Join(all, ", ") + ".", nil
+}
+
+// askAboutRestrictions asks about each fact that seems to restrict somebody who could otherwise sign in.
+func (s *Source) askAboutRestrictions(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	if s.exported {
+		return nil
+	}
+	for _, r := range v.tables {
+		_, decided := s.mapping.decision(r.title)
+		_, hasFactors := s.mapping.SecondFactors[r.name]
+		isFactorList := r.via != nil && isFactorTable(r.name)
+		switch {
+		case r.via != nil && (decided || hasFactors), isFactorList && s.readsAppsFromTable(r.name):
+		case isFactorList, r.isBanList():
+			if err := s.askAboutRows(ctx, conn, r); err != nil {
+				return err
+			}
+		default:
+			facts, err := s.unreadFacts(ctx, conn, v, r)
+			for i := 0; err == nil && i < len(facts); i++ {
+				err = s.askAboutFact(ctx, conn, v, facts[i])
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return s.askAboutBlockingRoles(ctx, conn, v)
+}
+
+func (s *Source) askAboutHidden(r *related, optional bool) {
+	s.ask(Question{
+		Key: r.title, Choices: choices(), optional: optional,
+		Text: "This table may affect people's access, but the database user can't read all of it. Grant SELECT on it, and BYPASSRLS if it has row-level security.",
+	})
+}
+
+func (s *Source) askAboutRows(ctx context.Context, conn *pgx.Conn, r *related) error {
+	if r.unread {
+		s.askAboutHidden(r, false)
+		return nil
+	}
+	f := r.rowFact()
+	who, err := countPeople(ctx, conn, f.from, f.value.expression+" AND NOT "+personIdle)
+	if err != nil || who.count == 0 || slices.ContainsFunc(r.columns, func(column string) bool { return s.restrictsBy(r.title + "." + column) }) {
+		return err
+	}
+	q := Question{Key: f.key, Choices: choices(accessSecondFactor)}
+	q.Text = fmt.Sprintf("This table has a current row for %s, by %s. Its columns are %s.", who, r.linkText(), listed(r.columns, 12))
+	if !isFactorTable(r.name) {
+		q.Choices = append([]Choice{{accessBlocked, "these users can't sign in"}}, choices(accessMustChange, accessSecondFactor)...)
+	}
+	s.ask(q)
+	return nil
+}
+
+func (s *Source) restrictsBy(key string) bool {
+	means, decided := s.mapping.decision(key)
+	return decided && means.Rule != accessIgnored && means.isAccess()
+}
+
+// unreadFacts returns the columns and settings of a table that may be about the person, and that the mapping does not deal with.
+func (s *Source) unreadFacts(ctx context.Context, conn *pgx.Conn, v *survey, r *related) (all []fact, err error) {
+	if r.isContent() {
+		return nil, nil
+	}
+	for _, a := range r.attributes {
+		f := r.columnFact(a.name)
+		rule, _ := guessAccess(a)
+		isOfProvider := r.via != nil && s.tables[identitiesShape] != nil && s.tables[identitiesShape].relation.readsTable(r.name) && rule == accessValidUntil
+		if (a.readable || r.via != nil) && !r.isLink(a.name) && !f.endsMembership() && !isOfProvider && !s.isMappedColumn(f.key) {
+			all = append(all, f)
+		}
+	}
+	for _, set := range v.settingsOf(r) {
+		_, decided := s.mapping.decision(set.title)
+		_, hasRule := s.mapping.Tables[usersShape.name].Access[set.column]
+		if decided || nameIs(roleName, set.column) || (hasRule && r.via == nil) || (set.column != "" && !r.isAboutAccount()) {
+			continue
+		}
+		if r.unread {
+			s.askAboutHidden(r, false)
+			return nil, nil
+		}
+		more, err := set.facts(ctx, conn)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, more...)
+	}
+	return slices.DeleteFunc(all, func(f fact) bool {
+		_, decided := s.mapping.decision(f.key)
+		return decided || s.tables[usersShape].readsFact(f) || s.tables[appsShape].readsFact(f)
+	}), nil
+}
+
+// suspicion returns the condition under which a fact may restrict its user, or "" if it can't. Under a name that says nothing, a
+// value such as "suspended" or "totp" still counts.
+func (f fact) suspicion(rule string) string {
+	text := "lower(translate(" + f.value.expression + "::text, '_- ', ''))"
+	isText := f.value.category == "S" || f.value.category == "E"
+	switch {
+	case rule == accessOneOf && (f.isSetting || f.table.isAboutAccount()):
+		return text + " NOT IN (" + literals(append(accountstate.WordsFor(accountstate.Active, accountstate.Database), "")) + ")"
+	case rule == accessOneOf, rule == accessIgnored:
+		if !isText || f.isSetting || accountstate.ColumnNamed(f.value.name).Restricts("suspended") == accountstate.NoRestriction {
+			return ""
+		}
+		return text + " IN (" + literals(append(accountstate.WordsFor(accountstate.Disabled, accountstate.OtherColumn), "ban", "suspend", "suspension", "lockedout")) + ")"
+	case rule == accessValidUntil:
+		return f.value.timed(rule).instant() + " < '9999-01-01'"
+	case hasWord(f.value.name, append(removedWords, "archived", "closed")...) && !f.isSetting && !f.table.isAboutAccount():
+		return ""
+	}
+	if condition, ok := (gate{f.value.timed(rule), Access{Rule: rule}}).sql(); ok {
+		return condition
+	}
+	return f.value.expression + " IS NOT NULL"
+}
+
+func (s *Source) askAboutFact(ctx context.Context, conn *pgx.Conn, v *survey, f fact) error {
+	if f.isSetting {
+		if g := v.grantOf(f); g.answer != "" {
+			return s.askAboutGrant(ctx, conn, v, g)
+		}
+	}
+	if g := v.grantOf(f); g.answer == answerRoles && g.sure && g.table.isPerson() { // see askAboutBlockingRoles
+		return nil
+	}
+	rule, clear := f.suspectedRule()
+	if f.table.unread {
+		if rule != accessIgnored {
+			s.askAboutHidden(f.table, false)
+		}
+		return nil
+	}
+	if kinds, isKind := f.factorKinds(); isKind && !s.readsAppsFromTable(f.table.name) {
+		who, err := countPeople(ctx, conn, f.from, kinds+" AND NOT "+personIdle)
+		if err != nil || who.count > 0 {
+			s.ask(Question{Key: f.key, Text: fmt.Sprintf("This names a second factor for %s.", who), Choices: choices(accessSecondFactor), guess: accessSecondFactor})
+			return err
+		}
+	}
+	condition := f.suspicion(rule)
+	if condition == "" {
+		return nil
+	}
+	who, err := countPeople(ctx, conn, f.from, condition+" AND NOT "+personIdle)
+	if err != nil || who.count == 0 {
+		return err
+	}
+	q, err := columnQuestion(ctx, conn, f.key, f.from, f.value, rule)
+	if err != nil {
+		return err
+	}
+	link := ""
+	if f.table.via != nil {
+		link = ", by " + f.table.linkText()
+	}
+	q.Text = fmt.Sprintf("This may restrict %s%s.%s", who, link, q.Text)
+	if clear && f.table.isPerson() && !f.isSetting && rule != accessIgnored {
+		everybody, err := countPeople(ctx, conn, v.tables[0].from, "NOT "+personIdle)
+		if err != nil {
+			return err
+		}
+		if 2*who.count <= everybody.count {
+			q.guess = rule
+		}
+	}
+	s.ask(q)
+	return nil
+}
+
+// factorKinds returns the condition that a column such as credentials.type names a second factor.
+func (f fact) factorKinds() (condition string, isKind bool) {
+	isKind = !f.isSetting && strings.Contains("SE", f.value.category) && hasWord(f.column, "type", "kind", "method") && !isFactorTable(f.column)
+	return "coalesce(" + f.value.expression + "::text ~* '" + strings.Join(factorWords, "|") + "', false)", isKind
+}
+
+// columnQuestion offers the rules that suit a column, the suspected one first. Its text describes the values.
+func columnQuestion(ctx context.Context, conn *pgx.Conn, key, from string, a attribute, suspected string) (q Question, err error) {
+	q.Key = key
+	if suspected == accessIgnored {
+		suspected = accessOneOf
+	}
+	switch {
+	case suspected == accessSecondFactor && a.category == "S":
+		q.Choices = choices(suspected, answerApp)
+		return q, nil
+	case suspected == accessSecondFactor, suspected == accessMustChange, suspected == accessPasswordUntil:
+		q.Choices = choices(suspected, accessBlocked)
+		return q, nil
+	case a.category == "D":
+		q.Choices = choices(suspected, accessBlocked, accessAllowed, accessValidUntil, accessBlockedUntil)
+	case suspected == accessOneOf && a.category != "B":
+		q.Choices, q.TakesValues = choices(), true
+	default:
+		q.Choices, q.TakesValues = choices(suspected, accessBlocked, accessAllowed), a.category != "B"
+	}
+	if a.readable || a.expression != "" {
+		q.Text, err = valueCounts(ctx, conn, from, a)
+	}
+	return q, err
+}
+
+// askAboutColumn asks about a column of a mapped table.
+func (s *Source) askAboutColumn(ctx context.Context, conn *pgx.Conn, t *table, column string) error {
+	a, _ := t.relation.find(column)
+	rule, _ := fact{table: &related{outline: &outline{}}, value: a}.suspectedRule()
+	if _, ok := (gate{a.timed(rule), Access{Rule: rule}}).sql(); !ok {
+		rule = accessOneOf
+	}
+	q, err := columnQuestion(ctx, conn, s.titleOf(t)+"."+column, t.sql(), a, rule)
+	if err != nil {
+		return err
+	}
+	isSet, testable := gate{a, Access{Rule: accessBlocked}}.sql()
+	switch {
+	case t.tableSpec != usersShape:
+		q = aboutRows(q)
+	case testable && a.readable:
+		who, err := t.countWhere(ctx, conn, isSet)
+		if err != nil {
+			return err
+		}
+		q.Text = fmt.Sprintf("This may restrict sign-in, and is true or set for %s.%s", who, q.Text)
+		if who.count == 0 && rule == accessBlocked {
+			q.guess = rule
+		}
+	default:
+		q.Text = "This may restrict sign-in." + q.Text
+	}
+	s.ask(q)
+	return nil
+}
+
+// aboutRows rewords a question for the status of a membership, role or client.
+func aboutRows(q Question) Question {
+	q.Text = "This may say whether a row of its table counts." + q.Text
+	for i, c := range q.Choices {
+		q.Choices[i].Meaning = strings.Replace(c.Meaning, "users can't sign in", "the row does not count", 1)
+	}
+	return q
+}
+
+func (t *table) countWhere(ctx context.Context, conn *pgx.Conn, condition string) (headcount, error) {
+	return countPeople(ctx, conn, fmt.Sprintf("(SELECT %s FROM %s WHERE %s) u", t.personColumns(), t.sql(), condition), "true")
+}
+
+// askAboutDoubts turns the doubts about mapped tables and second factors into questions.
+func (s *Source) askAboutDoubts(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	users := s.tables[usersShape]
+	for _, doubt := range s.doubts {
+		if e, ok := errors.AsType[undecidedColumnError](doubt); ok {
+			isField := func(q Question) bool {
+				return !q.optional && strings.HasPrefix(q.Key, s.titleOf(users)+"."+e.column+"[")
+			}
+			if slices.ContainsFunc(s.questions, isField) {
+				continue
+			}
+			if err := s.askAboutColumn(ctx, conn, users, e.column); err != nil {
+				return err
+			}
+		}
+		e, _ := errors.AsType[undecidedFactorsError](doubt)
+		for _, name := range e.tables {
+			q := Question{Key: name, Text: "This table seems to hold second factors.", Choices: choices(accessSecondFactor)}
+			if _, isLinked := v.factNamed(name); !isLinked {
+				q.Text += " If it does, name its column with the user's ID under second_factors in the mapping."
+				q.Choices = choices()
+			}
+			s.ask(q)
+		}
+	}
+	return nil
+}

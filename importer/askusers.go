@@ -1,0 +1,147 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/plural"
+)
+
+// administratorsKey is the decision whether another application's administrators also administer Keystone.
+const administratorsKey = "keystone_administrators"
+
+const chooseUsersTable = "To import another table, write a new mapping with keystone import mapping --users-table NAME."
+
+// hasDocumentedSchema tells whether the source was made for Keystone's roles and scopes.
+func (s *Source) hasDocumentedSchema() bool {
+	t := s.tables[roleScopesShape]
+	return s.exported || (t != nil && t.relation.name == roleScopesShape.name)
+}
+
+// askAboutUsers asks if the table of users seems to be the wrong one, or if a guess would keep nearly everybody out.
+func (s *Source) askAboutUsers(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	users, title := s.tables[usersShape], v.tables[0].title
+	var total int64
+	if err := conn.QueryRow(ctx, "SELECT count(*) FROM "+users.sql()).Scan(&total); err != nil {
+		return err
+	}
+	others := s.outlines.otherAccounts(users.relation)
+	if total == 0 && !s.hasDocumentedSchema() {
+		text := "The table of users is empty. Other tables with accounts: " + listed(others, 10) + ". " + chooseUsersTable
+		if hint := s.otherSchemaHint(); hint != "" {
+			text += " " + hint + "."
+		}
+		// Only an import stops, because a sync or a comparison must go on when the last user is deleted.
+		s.ask(Question{Key: title, Text: text, Choices: []Choice{{accessIgnored, "go on without users"}}, optional: true, stopsImport: true})
+	}
+	for _, o := range s.outlines {
+		if !o.isTable || !slices.Contains(others, o.name) || total == 0 {
+			continue
+		}
+		q := Question{Key: o.name + "." + nearest("password_hash", o.columns), Choices: choices(), optional: true}
+		q.Text = fmt.Sprintf("This table seems to hold %s, but only %s is imported. %s", plural.Count(o.accounts, "account", "accounts"), title, chooseUsersTable)
+		if hasWord(o.name, sideTableWords...) && !hasWord(o.name, "admin", "admins") {
+			q.guess = accessIgnored
+		}
+		s.ask(q)
+	}
+	if err := s.askAboutWideGates(ctx, conn, total); err != nil {
+		return err
+	}
+	return s.askAboutAdministrators(ctx, conn)
+}
+
+// askAboutWideGates finds a column such as "approved" that is false for everybody, because the application does not use it.
+func (s *Source) askAboutWideGates(ctx context.Context, conn *pgx.Conn, total int64) error {
+	users := s.tables[usersShape]
+	said, gates := s.accessRulesOf(users), slices.Clip(users.gates)
+	if users.reads("is_active") && !s.hasDocumentedSchema() {
+		a, _ := users.relation.find(users.columns[users.at["is_active"]])
+		gates = append(gates, gate{a, Access{Rule: accessAllowed}})
+	}
+	for _, g := range gates {
+		condition, ok := g.sql()
+		isDemand := slices.Contains([]string{accessVerified, accessSecondFactor, accessMustChange, accessPasswordUntil}, g.means.Rule)
+		if _, known := said[g.column.name]; known || !ok || isDemand {
+			continue
+		}
+		who, err := users.countWhere(ctx, conn, condition)
+		if err != nil {
+			return err
+		}
+		if 4*who.count <= 3*total {
+			continue
+		}
+		q, err := columnQuestion(ctx, conn, s.titleOf(users)+"."+g.column.name, users.sql(), g.column, g.means.Rule)
+		if err != nil {
+			return err
+		}
+		q.Text = fmt.Sprintf("This would keep out %s of %d. Your application may not use it.%s", who, total, q.Text)
+		q.optional, q.stopsImport = true, who.count == total
+		s.ask(q)
+	}
+	return nil
+}
+
+// askAboutAdministrators keeps a mapped table of permissions from making another application's administrators those of Keystone.
+func (s *Source) askAboutAdministrators(ctx context.Context, conn *pgx.Conn) error {
+	if s.tables[roleScopesShape] == nil || s.hasDocumentedSchema() || s.mapping.Administrators {
+		return nil
+	}
+	hasAny := s.tables[usersShape].reads("is_superuser") || len(s.mapping.Decisions) > 0
+	if roles := s.tables[rolesShape]; roles != nil && !hasAny {
+		if err := conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+roles.sql()+" WHERE "+roles.column("name")+"::text = $1)", iam.RoleAdmin).Scan(&hasAny); err != nil {
+			return err
+		}
+	}
+	if hasAny || s.isDraft {
+		s.ask(Question{
+			Key: administratorsKey, guess: accessIgnored,
+			Text:    "Should your application's superusers and its role admin also administer Keystone?",
+			Choices: []Choice{{accessIgnored, "no, and the role is called " + appAdmin}, {accessAllowed, "yes"}},
+		})
+	}
+	return nil
+}
+
+// administersKeystone tells whether the source's administrators become those of Keystone.
+func (s *Source) administersKeystone() bool {
+	if means, decided := s.mapping.decision(administratorsKey); decided && !s.mapping.Administrators {
+		return means.Rule == accessAllowed
+	}
+	return s.mapping.Administrators || (s.tables[roleScopesShape] != nil && s.hasDocumentedSchema())
+}
+
+// CheckUsers returns an *UndecidedError if an import would bring nobody who can sign in, and the mapping does not say that this is right.
+func (s *Source) CheckUsers() error {
+	if open := slices.DeleteFunc(slices.Clone(s.questions), func(q Question) bool { return !q.stopsImport }); len(open) > 0 {
+		return &UndecidedError{Questions: open}
+	}
+	return nil
+}
+
+// noteUnconfirmed says who can sign in without having confirmed their address, which some applications don't allow.
+func (s *Source) noteUnconfirmed(ctx context.Context, conn *pgx.Conn, _ *survey) error {
+	users := s.tables[usersShape]
+	said := s.accessRulesOf(users)
+	for _, a := range users.relation.columns {
+		rule, _ := guessAccess(a)
+		condition, ok := gate{a, Access{Rule: rule}}.sql()
+		if _, known := said[a.name]; known || rule != accessVerified || !ok || !a.readable || s.hasDocumentedSchema() {
+			continue
+		}
+		who, err := users.countWhere(ctx, conn, condition+" AND NOT "+users.idle()+users.held())
+		if err != nil {
+			return err
+		}
+		if who.count > 0 {
+			s.remarks = append(s.remarks, fmt.Sprintf("The column %s is not set for %s, who can still sign in. If your application keeps such users out, add --answer %s.%[1]s=allowed.",
+				a.name, who, s.titleOf(users)))
+		}
+	}
+	return nil
+}

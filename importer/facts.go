@@ -1,0 +1,274 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/internal/wire/accountstate"
+)
+
+// fact is something that a linked table says about people, and the subject of one decision. Its key has one of these forms:
+//
+//	bans                    the user has a row
+//	accounts.suspended_at   a column
+//	settings[enabled]       the rows with that key in a key-value table
+//	users.options[banned]   a field of a JSON column, at any depth
+type fact struct {
+	key       string
+	table     *related
+	from      string
+	value     attribute
+	isSetting bool   // the value is a text that may stand for any type
+	column    string // that holds the value; "" for a row
+}
+
+func (r *related) columnFact(column string) fact {
+	return fact{key: r.title + "." + column, table: r, from: r.from, value: r.value(column), column: column}
+}
+
+// rowFact is true for the rows that have neither ended nor been lifted.
+func (r *related) rowFact() fact {
+	var over []string
+	for _, column := range r.columns {
+		a := r.value(column)
+		rule, clear := guessAccess(a)
+		switch {
+		case nameIs(liftedName, column):
+			rule = accessBlocked
+		case !clear:
+			continue
+		case rule == accessBlockedUntil, rule == accessValidUntil:
+			over = append(over, "coalesce("+a.instant()+" BETWEEN '1971-01-01' AND now(), false)")
+			continue
+		case (rule == accessBlocked || rule == accessAllowed) && a.category == "B" && !hasWord(column, "expired", "archived", "closed"):
+			over = append(over, a.expression+" IS FALSE")
+			continue
+		case rule != accessDeleted || a.category != "D" || hasWord(r.name, removedWords...):
+			continue
+		}
+		if condition, ok := (gate{a, Access{Rule: rule}}).sql(); ok {
+			over = append(over, condition)
+		}
+	}
+	return fact{key: r.title, table: r, from: r.from, value: attribute{name: r.name, kind: "boolean", category: "B", expression: "(NOT " + anyOf(over) + ")"}}
+}
+
+// settings are values by key: the rows of a key-value table, or the fields of a JSON column.
+type settings struct {
+	table         *related
+	title, column string
+	from          string
+	key, value    string // as SQL
+}
+
+// jsonField captures the name and the value of a field that is no object.
+const jsonField = `"([^"]+)"\s*:\s*("[^"]*"|\[[^]{]*\]|[-\w.]+)`
+
+func (v *survey) settingsOf(r *related) (all []settings) {
+	for _, a := range r.attributes {
+		isJSONText := a.category == "S" && hasWord(a.name, "settings", "preferences", "options", "metadata", "meta", "attributes", "props", "data", "json") && !nameIs(settingKeyName, a.name)
+		if a.readable && (a.isJSON() || isJSONText) {
+			from := fmt.Sprintf("%s JOIN regexp_matches(%s::text, %s, 'g') AS field (pair) ON true", r.from, r.value(a.name).expression, literal(jsonField))
+			all = append(all, settings{r, r.title + "." + a.name, a.name, from, "field.pair[1]", `btrim(field.pair[2], '"')`})
+		}
+	}
+	var keys, values []string
+	for _, column := range r.columns {
+		a := r.value(column)
+		switch {
+		case r.isSingle() || r.isLink(column):
+		case nameIs(settingValueName, column), plainName(column) == "data" && a.category == "S":
+			if a.kind == "bytea" {
+				a.expression = "encode(" + a.expression + ", 'escape')"
+			}
+			values = append(values, a.expression+"::text")
+		case slices.Contains([]string{"appid", "app", "module", "category", "namespace", "section"}, plainName(column)):
+			keys = slices.Insert(keys, 0, a.expression)
+		case nameIs(settingKeyName, column):
+			if named := v.lookedUp(r, column); named.category == "S" || named.category == "E" {
+				keys = append(keys, named.expression)
+			}
+		}
+	}
+	if len(keys) > 0 && len(values) > 0 {
+		all = append(all, settings{r, r.title, "", r.from, "concat_ws('/', " + strings.Join(keys, ", ") + ")", "btrim(coalesce(" + strings.Join(values, ", ") + `), '"')`})
+	}
+	return all
+}
+
+// lookedUp returns a column, or the name of the row that it refers to.
+func (v *survey) lookedUp(r *related, column string) attribute {
+	a, link := r.value(column), v.all.referenceOf(r.outline, column)
+	if link.to == nil || link.to.hidden || link.to.label() == "" {
+		return a
+	}
+	to := &related{outline: link.to, alias: "named", via: r, link: link, isParent: true}
+	a.kind, a.category = "text", "S"
+	a.expression = fmt.Sprintf("(SELECT min(named.%s::text) FROM %s named WHERE %s)", quoted(to.label()), to.qualified(), to.joinCondition())
+	return a
+}
+
+func (s settings) fact(key string) fact {
+	name := key[strings.LastIndexAny(key, "/")+1:]
+	if isFactorTable(key) {
+		name = key
+	}
+	// CASE keeps PostgreSQL from casting the values of other keys.
+	value := attribute{name: name, kind: "text", category: "S", expression: fmt.Sprintf("(CASE WHEN %s = %s THEN %s END)", s.key, literal(key), s.value)}
+	return fact{key: s.title + "[" + key + "]", table: s.table, from: s.from + " AND " + s.key + " = " + literal(key), value: value, isSetting: true, column: s.column}
+}
+
+// facts returns a fact for each key. Keys with long numbers in them are about other things, of which there can be millions.
+func (s settings) facts(ctx context.Context, conn *pgx.Conn) ([]fact, error) {
+	rows, _ := conn.Query(ctx, fmt.Sprintf(`SELECT DISTINCT %[1]s FROM %[2]s WHERE %[1]s !~ '\d{3}|[^ -~]' AND length(%[1]s) < 120 ORDER BY 1`, s.key, s.from)) // CollectRows returns its error
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (fact, error) {
+		var key string
+		err := row.Scan(&key)
+		return s.fact(key), err
+	})
+}
+
+// factNamed finds the subject of a decision. It does not depend on the rows, so a decision stays valid while they change.
+func (v *survey) factNamed(key string) (fact, bool) {
+	for _, r := range v.tables {
+		rest, ok := strings.CutPrefix(key, r.title)
+		switch {
+		case !ok:
+			continue
+		case rest == "":
+			return r.rowFact(), true
+		case rest[0] == '.' && slices.Contains(r.columns, rest[1:]):
+			return r.columnFact(rest[1:]), true
+		}
+		for _, s := range v.settingsOf(r) {
+			if name, ok := strings.CutPrefix(key, s.title+"["); ok && strings.HasSuffix(name, "]") {
+				return s.fact(strings.TrimSuffix(name, "]")), true
+			}
+		}
+	}
+	return fact{}, false
+}
+
+func (r *related) isBanList() bool {
+	return r.via != nil && !r.isParent && nameIs(banName, r.name)
+}
+
+// isContent tells whether the rows are things such as orders, whose status says nothing about their user.
+func (r *related) isContent() bool {
+	if r.isPerson() {
+		return false
+	}
+	hasContent := slices.ContainsFunc(r.columns, func(name string) bool { return nameIs(contentColumn, name) })
+	return r.authored || nameIs(contentName, r.name) || (hasContent && !r.isAboutAccount())
+}
+
+func (r *related) isAboutAccount() bool {
+	return r.isSingle() || nameIs(standingName, r.name) || nameIs(personName, r.name)
+}
+
+// suspectedRule returns the rule that a fact may stand for, or accessIgnored. clear is true if its name leaves little doubt.
+func (f fact) suspectedRule() (rule string, clear bool) {
+	a := f.value
+	if f.isSetting {
+		a.name = a.name[strings.LastIndexAny(a.name, ".:")+1:]
+		if hasWord(a.name, ends...) {
+			a.category = "D"
+		}
+	}
+	column := accountstate.ColumnNamed(f.value.name)
+	rule, clear = guessAccess(a)
+	switch {
+	case nameIs(passwordEndName, a.name), rule == accessValidUntil && f.table.noun() == "password":
+		return accessPasswordUntil, a.category == "D"
+	case column.Suggests != accountstate.NoRestriction && column.Suggests != accountstate.Status && column.Restricts("true") == accountstate.NoRestriction:
+		return accessOneOf, false // here it is "no" that restricts
+	case column.Suggests == accountstate.SecondFactor:
+		return accessSecondFactor, a.category == "B"
+	case column.Suggests == accountstate.PasswordRule:
+		return accessMustChange, false
+	case column.Suggests == accountstate.PlaceOrTime:
+		return accessBlocked, false
+	case rule == accessVerified, (&relation{columns: f.table.attributes}).isAddress(a):
+		return accessIgnored, true
+	case rule == accessDeleted: // a guess never deletes anybody
+		return accessBlocked, clear
+	case rule != accessIgnored && (clear || !f.isSetting || nameIs(signInName, a.name)):
+		return rule, clear
+	case column.Suggests != accountstate.Status || explainsStatus(&relation{columns: f.table.attributes}, a):
+	case hasWord(a.name, admitted...) && !hasWord(a.name, ends...) && !nameIs(signInName, a.name): // dark_mode_enabled
+	case hasWord(a.name, ends...) && a.category != "B":
+		return accessValidUntil, false
+	case a.category == "D":
+		return accessBlocked, false
+	case !f.isSetting || nameIs(signInName, a.name):
+		return accessOneOf, false
+	}
+	return accessIgnored, true
+}
+
+// timed returns the value as the rule needs it. A text that is no time counts as the time that restricts most.
+func (a attribute) timed(rule string) attribute {
+	unreadable := map[string]string{accessValidUntil: "-infinity", accessPasswordUntil: "-infinity", accessBlockedUntil: "infinity", accessValidFrom: "infinity"}[rule]
+	if a.category == "S" && unreadable != "" {
+		a.expression = "coalesce(" + a.instant() + ", CASE WHEN lower(" + gate{column: a}.name() + ") NOT IN (" + literals(notSet) + ") THEN timestamptz '" + unreadable + "' END)"
+		a.kind, a.category = "timestamp with time zone", "D"
+	}
+	return a
+}
+
+// instant is the SQL for a value as a time, or null. Numbers are seconds or milliseconds since 1970, and 0 is never.
+func (a attribute) instant() string {
+	name := gate{column: a}.name()
+	ofNumber := fmt.Sprintf("CASE WHEN %[1]s::float8 BETWEEN 1 AND 1e11 THEN to_timestamp(%[1]s::float8) WHEN %[1]s::float8 BETWEEN 1e11 AND 1e14 THEN to_timestamp(%[1]s::float8 / 1000) END", name)
+	switch {
+	case a.category == "N":
+		return "(" + ofNumber + ")"
+	case a.category == "S":
+		const iso = `^[1-9]\d{3}-(0[1-9]|1[0-2])-[0-3]\d([ T][\d:.]+ ?(Z|UTC|[-+][\d:]+)?)?$`
+		return fmt.Sprintf(`(CASE WHEN %[1]s ~ '%[2]s' THEN %[1]s::timestamptz WHEN %[1]s ~ '^\d{9,13}$' THEN %[3]s END)`, name, iso, ofNumber)
+	case a.category == "D" && !strings.HasPrefix(a.kind, "time "):
+		return name + "::timestamptz"
+	}
+	return "NULL::timestamptz"
+}
+
+// restrict adds a decided restriction to the conditions of the users. One restricting row is enough.
+func (s *Source) restrict(f fact, means Access) error {
+	users := s.tables[usersShape]
+	if means.Rule == answerApp {
+		s.appQueries = append(s.appQueries, fmt.Sprintf("SELECT %s, left(%s::text, %d) AS value FROM %s", personID, f.value.expression, maxSecret, f.from))
+		means.Rule = accessSecondFactor
+	}
+	g := gate{f.value.timed(means.Rule), means}
+	condition, ok := g.sql()
+	if !ok {
+		return fmt.Errorf("the answer for %s can't be used: %s", f.key, g.mismatch())
+	}
+	if kinds, isKind := f.factorKinds(); isKind && means.Rule == accessSecondFactor {
+		condition = kinds
+	}
+	exists := "EXISTS"
+	if means.Rule == accessVerified || (means.Rule == accessAllowed && f.key == f.table.title) { // these need a row that says yes
+		exists, condition = "NOT EXISTS", "NOT ("+condition+")"
+	}
+	condition = fmt.Sprintf("%s (SELECT FROM (SELECT %s FROM %s WHERE %s) AS found WHERE %[2]s = %[5]s)", exists, personID, f.from, condition, users.column("id"))
+	into := &users.out
+	switch means.Rule {
+	case accessDeleted:
+		into = &users.gone
+	case accessVerified:
+		into = &users.unverified
+	case accessSecondFactor:
+		into = &users.needsFactor
+	case accessMustChange, accessPasswordUntil:
+		into = &users.mustChange
+	case accessValidUntil:
+		s.expiryQueries = append(s.expiryQueries, fmt.Sprintf("SELECT %s, %s AS value FROM %s", personID, g.column.instant(), f.from))
+	}
+	*into = anyOf([]string{*into, condition})
+	return nil
+}

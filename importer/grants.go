@@ -1,0 +1,339 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// grant is a fact that may give people roles or groups.
+type grant struct {
+	fact
+	target *related // the table of roles or groups; nil if the value is itself the name
+	answer string   // answerRoles or answerGroups, as the names suggest; "" if they suggest no grant
+	sure   bool     // the names leave no doubt
+	empty  bool     // its table has no row for any user
+	places []string // the columns that say where a role counts
+}
+
+// grantOf reads a fact as a grant.
+func (v *survey) grantOf(f fact) grant {
+	g, r, name := grant{fact: f}, f.table, f.value.name
+	if link := v.all.referenceOf(r.outline, f.column); !f.isSetting && link.to != nil {
+		g.target = &related{outline: link.to, title: link.to.name, alias: "target", via: r, link: link, isParent: true}
+		if !nameIs(roleName, name) && !nameIs(groupName, name) {
+			name = link.to.name
+		}
+	}
+	isPersonal := r.via == nil || (r.isPerson() && !r.isParent)
+	g.sure = isPersonal || (!f.isSetting && r.namedAsLink)
+	switch {
+	case f.value.category == "D", r.isLink(f.column), g.target != nil && g.target.oid == v.tables[0].oid:
+	case g.isFlag():
+		if nameIs(adminName, name) {
+			g.answer = answerRoles
+		}
+	case nameIs(authorName, f.value.name) && !hasWord(f.value.name, "admin"):
+	case nameIs(roleName, name):
+		g.answer = answerRoles
+	case nameIs(groupName, name):
+		noun, _ := referredNoun(f.value)
+		isSubject := !r.isPerson() && strings.Contains(plainName(r.name), noun) // unlike user_roles.tenant_id, or the company that people type in
+		if g.target != nil || isSubject || hasWord(name, "groups", "group") {
+			g.answer = answerGroups
+		}
+	case nameIs(rankName, name) && !(f.isSetting && hasWord(name, "type", "kind", "level")):
+		g.answer, g.sure = answerRoles, false
+	case g.target != nil && !r.isSingle() && g.sure && strings.Contains(plainName(r.name), g.target.noun()): // project_members
+		g.answer, g.sure = answerGroups, false
+	}
+	if f.isSetting || (g.target == nil && f.value.isJSON() && !nameIs(roleName, name)) {
+		g.sure = false
+	}
+	for _, column := range r.columns {
+		if r.isSingle() || column == f.column || r.isLink(column) || nameIs(authorName, column) || nameIs(roleName, column) {
+			continue
+		}
+		if to := v.all.referenceOf(r.outline, column).to; nameIs(placeName, column) || (to != nil && to.oid != v.tables[0].oid) {
+			g.places = append(g.places, column)
+		}
+	}
+	return g
+}
+
+func (g grant) isFlag() bool {
+	return g.target == nil && (g.value.category == "B" || nameIs(adminName, g.value.name))
+}
+
+// isNamedAsLink tells whether a table's name consists only of the names of the tables that it links, and of words such as "members".
+func (v *survey) isNamedAsLink(r *related) bool {
+	if r.via == nil || r.isParent || r.authored {
+		return false
+	}
+	if r.via.isParent && r.via.isPerson() && !slices.Contains(v.tables[0].unique, r.via.link.own[0]) {
+		return false // many users may share that account
+	}
+	words := slices.Concat(wordsOf(v.tables[0].name), wordsOf(r.via.name))
+	for _, column := range r.columns {
+		if to := v.all.referenceOf(r.outline, column).to; to != nil {
+			words = append(words, wordsOf(to.name)...)
+		}
+	}
+	patterns := []string{linkWords}
+	for _, word := range words {
+		patterns = append(patterns, regexp.QuoteMeta(word), regexp.QuoteMeta(singular(word)))
+	}
+	matches, _ := regexp.MatchString("^("+strings.Join(patterns, "|")+")*$", plainName(r.name)) // the pattern is valid
+	return matches
+}
+
+// listsMembers tells whether each row gives its user a role or a group. The status of such a row is that of the membership.
+func (v *survey) listsMembers(r *related) bool {
+	if slices.ContainsFunc(v.settingsOf(r), func(s settings) bool { return s.column == "" }) {
+		return false
+	}
+	if r.isPerson() || r.isParent || r.authored || r.isBanList() || nameIs(contentName, r.name) || r.named("provider", "providerid") != "" {
+		return false
+	}
+	others := slices.DeleteFunc(slices.Clone(r.attributes), func(a attribute) bool {
+		return a.category == "D" || a.category == "B" || r.isLink(a.name) || r.refers[a.name] != "" || nameIs(bookkeepingName, a.name) || nameIs(roleName, a.name)
+	})
+	if len(others) > 0 && !nameIs(memberName, r.name) && !r.namedAsLink {
+		return false
+	}
+	return slices.ContainsFunc(r.columns, func(column string) bool { return v.grantOf(r.columnFact(column)).answer != "" })
+}
+
+// grants returns the columns and tables that seem to give roles or groups.
+func (v *survey) grants() (all []grant) {
+	for _, r := range v.tables {
+		if r.via != nil && !r.isParent && !r.authored && nameIs(adminName, r.noun()) && !r.isMembership {
+			all = append(all, grant{fact: r.rowFact(), answer: answerRoles})
+		}
+		isProfile := !r.isParent && r.isAboutAccount() && !r.isContent()
+		hasAny := r.isPerson() || r.isMembership
+		if !hasAny && !isProfile {
+			continue
+		}
+		for _, a := range r.attributes {
+			g := v.grantOf(r.columnFact(a.name))
+			if g.answer != "" && (a.readable || r.via != nil) && (hasAny || g.isFlag() || nameIs(roleName, a.name)) {
+				all = append(all, g)
+			}
+		}
+	}
+	return all
+}
+
+func (r *related) isRolesOrGroups() bool {
+	return r.isParent && !r.authored && (nameIs(groupName, r.name) || nameIs(roleName, r.name))
+}
+
+// addTablesOfGroups adds the tables that give roles to groups. Other tables about groups and roles, such as their permissions, are
+// added only to be listed.
+func (v *survey) addTablesOfGroups() {
+	for _, group := range v.tables {
+		if !group.isRolesOrGroups() {
+			continue
+		}
+		for i := range v.all {
+			o, name := &v.all[i], plainName(v.all[i].name)
+			if !o.isTable || (!strings.Contains(name, group.noun()) && !nameIs(rankName, o.name)) {
+				continue
+			}
+			givesRoles := nameIs(groupName, group.name) && strings.Contains(name, "role") && strings.Contains(name, group.noun())
+			for _, column := range o.columns {
+				if link := v.all.referenceOf(o, column); link.to == group.outline {
+					v.add(&related{outline: o, via: group, link: link, authored: !givesRoles || o.named("name") != ""})
+				}
+			}
+		}
+	}
+}
+
+// rowGates returns the columns that end a membership, a role or a group, and those that may do so.
+func (s *Source) rowGates(r *related) (gates []gate, doubtful []string) {
+	for _, column := range r.columns {
+		a := r.value(column)
+		rule, clear := guessAccess(a)
+		if hasWord(column, ends...) && a.category == "D" && rule == accessIgnored {
+			rule, clear = accessValidUntil, false
+		}
+		if rule == accessIgnored && (hasWord(column, "pending", "invited", "requested", "left", "deny") || hasWord(column, "timeend")) && !nameIs(authorName, column) {
+			rule, clear = accessBlocked, false
+		}
+		g := gate{a, Access{Rule: rule}}
+		if said, decided := s.mapping.decision(r.title + "." + column); decided {
+			g, clear = gate{a.timed(said.Rule), said}, true
+			if !said.isAccess() {
+				continue
+			}
+		}
+		if _, ok := g.sql(); ok && clear {
+			gates = append(gates, g)
+		} else if g.means.Rule != accessIgnored {
+			doubtful = append(doubtful, column)
+		}
+	}
+	return gates, doubtful
+}
+
+// anyClosed is the condition that one of the gates is closed.
+func anyClosed(gates []gate) string {
+	conditions := make([]string, len(gates))
+	for i, g := range gates {
+		conditions[i], _ = g.sql()
+	}
+	return anyOf(conditions)
+}
+
+// earliestEnd is the SQL for the time at which the first of the gates closes, or null.
+func earliestEnd(gates []gate) string {
+	all := []string{"NULL::timestamptz"}
+	for _, g := range gates {
+		if g.means.Rule == accessValidUntil {
+			all = append(all, g.column.instant())
+		}
+	}
+	return "least(" + strings.Join(all, ", ") + ")"
+}
+
+// targetSQL returns the ID and the name of a role or group in its own table.
+func (v *survey) targetSQL(g grant) (id, name string) {
+	var key []string
+	for _, column := range g.target.link.theirs {
+		key = append(key, g.target.value(column).expression)
+	}
+	id = "concat_ws(':', " + strings.Join(key, ", ") + ")"
+	label := g.target.value(g.target.label())
+	for _, column := range g.target.unique { // the name may be in a table that it shares with users
+		if label.name == "" && g.target.refers[column] != "" {
+			label = v.lookedUp(g.target, column)
+		}
+	}
+	numbered := literal(g.target.noun()+"-") + " || " + id
+	switch {
+	case label.name == "":
+		return id, numbered
+	case label.isJSON(): // in several languages
+		label.expression = fmt.Sprintf("coalesce(%[1]s->>'en_US', %[1]s->>'en', %[1]s #>> '{}')", label.expression)
+	}
+	return id, "coalesce(nullif(" + label.expression + "::text, ''), " + numbered + ")"
+}
+
+// namesIn is the SQL for the names in a value. Spaces separate names only where they can't be part of one, as they are in "Site admin".
+func namesIn(a attribute) string {
+	if a.category == "A" {
+		return "unnest(" + a.expression + "::text[])"
+	}
+	spaced := `^ *(\w+[_:.]\w+ *)+$`
+	if singular(a.name) != a.name {
+		spaced += `|^[a-z0-9_:. -]+$`
+	}
+	// PHP serializes a list as a:1:{i:0;s:5:"admin";}. There and in JSON, a name may be followed by whether it counts.
+	const noise = `"[^"]*"(;b:0|: *(false|null|"?(0|-1)"?))|\m[abis]:\d+[:;]|: *(true|"?1"?)(?=[,}])|^null$|[][{}"]`
+	return fmt.Sprintf("regexp_split_to_table(regexp_replace(%[1]s::text, '%[2]s', '', 'g'), CASE WHEN %[1]s::text ~ '%[3]s' THEN ' ' ELSE '[,;|]' END)", a.expression, noise, spaced)
+}
+
+// holders is a query for who holds what: the columns of the person, and id, name, place and until.
+func (s *Source) holders(v *survey, g grant) string {
+	var gates []gate
+	for r := g.table; r != nil; r = r.via {
+		if !r.isPerson() && !g.isSetting {
+			more, _ := s.rowGates(r)
+			gates = append(gates, more...)
+		}
+	}
+	from, id, name := g.from, "", ""
+	switch {
+	case g.target != nil:
+		from += " JOIN " + g.target.qualified() + " target ON " + g.target.joinCondition()
+		id, name = v.targetSQL(g)
+		more, _ := s.rowGates(g.target)
+		gates = append(gates, more...)
+	case g.isFlag():
+		name = literal(g.value.name) + "::text"
+		gates = append(gates, gate{g.value, Access{Rule: accessAllowed}})
+	case g.value.category == "N":
+		name = literal(g.value.name+"-") + " || " + g.value.expression
+	default:
+		from += " CROSS JOIN " + namesIn(g.value) + " AS listed (name)"
+		name = "btrim(listed.name)"
+	}
+	place := "NULL"
+	for _, column := range g.places {
+		place += ", " + g.table.value(column).expression
+	}
+	return fmt.Sprintf("SELECT %s, %s, %s AS id, %s AS name, concat_ws(':', %s) AS place, %s AS until FROM %s WHERE %[4]s <> '' AND NOT %[8]s",
+		personID, personLogin+", "+personIdle, cmp.Or(id, name), name, place, earliestEnd(gates), from, anyClosed(gates))
+}
+
+// grantQueries returns the queries for the holders of a decided grant, and for the roles or groups that it adds to the mapped table.
+func (s *Source) grantQueries(v *survey, g grant, answer string, mapped *table) (holders, rows string) {
+	prefix := literal(g.key + ":")
+	if g.target != nil && answer != answerSeparateRoles {
+		prefix = literal(g.target.name + ":")
+	}
+	id, name := prefix+" || held.id", "held.name"
+	from := "(" + s.holders(v, g) + ") AS held"
+	isMapped := mapped != nil && g.target != nil && mapped.relation.readsTable(g.target.name) && slices.Contains(g.target.link.theirs, mapped.columns[mapped.at["id"]])
+	switch {
+	case answer == answerSeparateRoles:
+		id += " || ':' || held.place"
+		if isMapped {
+			id = "CASE held.place WHEN '' THEN held.id ELSE " + id + " END"
+		}
+		if len(g.places) > 0 {
+			noun, _ := referredNoun(g.table.attribute(g.places[0]))
+			name += " || coalesce(" + literal(":"+cmp.Or(noun, g.places[0])+"-") + " || nullif(held.place, ''), '')"
+		}
+	case isMapped:
+		id = "held.id"
+	case mapped != nil && !g.isFlag() && (g.target == nil || mapped.relation.readsTable(g.target.name)): // the value names a row of the mapped table
+		from += fmt.Sprintf(" LEFT JOIN (SELECT min(%s::text) AS id, %s::text AS name FROM %s GROUP BY 2 HAVING count(*) = 1) AS mapped ON mapped.name = held.name",
+			mapped.column("id"), mapped.column("name"), mapped.sql())
+		id = "coalesce(mapped.id, " + id + ")"
+	case g.target != nil: // a group stays when its last member leaves
+		targetID, targetName := v.targetSQL(g)
+		gates, _ := s.rowGates(g.target)
+		rows = fmt.Sprintf("SELECT %s || %s AS id, %s AS name FROM %s target WHERE NOT %s", prefix, targetID, targetName, g.target.qualified(), anyClosed(gates))
+	case g.isFlag():
+		rows = fmt.Sprintf("SELECT %s || %s AS id, %[2]s::text AS name", prefix, literal(g.value.name))
+	}
+	holders = fmt.Sprintf("SELECT %s, %s AS id, held.until FROM %s", personID, id, from)
+	return holders, cmp.Or(rows, fmt.Sprintf("SELECT DISTINCT %s AS id, %s AS name FROM %s WHERE starts_with(%[1]s, %[4]s)", id, name, from, prefix))
+}
+
+// withRows returns a table of roles or groups that has the rows of the mapped table, if any, and those of the queries.
+func withRows(shape *tableSpec, mapped *table, queries []string) *table {
+	t := &table{tableSpec: shape, relation: &relation{name: strings.TrimPrefix(shape.name, "keystone_")}, at: map[string]int{}}
+	var ofMapped, ofQueries []string
+	for _, f := range shape.fields {
+		isMapped := mapped != nil && mapped.reads(f.name)
+		switch {
+		case f.name == "id", f.name == "name":
+			ofQueries = append(ofQueries, f.name)
+		case isMapped:
+			ofQueries = append(ofQueries, "NULL AS "+f.name)
+		default:
+			continue
+		}
+		if isMapped {
+			ofMapped = append(ofMapped, mapped.text(f.name)+"::text")
+		}
+		t.at[f.name] = len(t.columns)
+		t.columns = append(t.columns, f.name)
+		t.relation.columns = append(t.relation.columns, attribute{name: f.name, kind: "text", category: "S", nullable: true, readable: true})
+	}
+	t.relation.query = fmt.Sprintf("SELECT %s, false AS gone FROM (%s) AS decided", strings.Join(ofQueries, ", "), strings.Join(queries, " UNION "))
+	t.relation.title = "the decisions in the --mapping file"
+	if mapped != nil {
+		t.relation.query += fmt.Sprintf(" UNION ALL SELECT %s, %s FROM %s", strings.Join(ofMapped, ", "), mapped.gone, mapped.sql())
+		t.relation.title = mapped.relation.where() + " and " + t.relation.title
+	}
+	t.guard(nil)
+	t.gone = "gone"
+	return t
+}

@@ -1,0 +1,144 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// guessLinked finds the tables of roles and groups, and the passwords and names that users have in other tables.
+// Each result is the name of a table or a query. Memberships that are no plain table of links are left to decisions.
+func (s *Source) guessLinked(ctx context.Context, conn *pgx.Conn, users *relation) (map[*tableSpec]string, error) {
+	found := map[*tableSpec]string{}
+	s.guessedColumns = map[*tableSpec]map[string]string{}
+	own := s.outlines.first(func(o *outline) bool { return users != nil && o.schema == users.schema && o.name == users.name })
+	if own == nil || own.hidden {
+		return found, nil
+	}
+	v, err := surveyFrom(ctx, conn, s.outlines, own, own.qualified()+" u")
+	if err != nil {
+		return nil, err
+	}
+	found[usersShape] = v.usersQuery()
+	s.guessedColumns[usersShape] = map[string]string{"id": cmp.Or(nearest("id", own.unique), users.key()), "username": own.login()}
+	grants, err := v.grantsWithoutRivals(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	hasRoles := s.catalogue[rolesShape.name] != nil || slices.ContainsFunc(grants, func(g grant) bool { return g.answer == answerRoles && g.target != nil && g.sure })
+	for _, empty := range []bool{false, true} {
+		for _, g := range grants {
+			if g.empty != empty || !g.sure || g.target == nil || g.target.attribute(g.target.label()).category != "S" || !slices.Equal(g.target.link.theirs, []string{g.target.key()}) {
+				continue
+			}
+			rows, links := mappedGroupsShape, userGroupsShape
+			if g.answer == answerRoles || (!hasRoles && g.target.noun() == "group") { // where there are no roles, groups carry the permissions
+				rows, links = rolesShape, userRolesShape
+			}
+			_, doubtful := s.rowGates(g.table)
+			isPlain := g.table.via == v.tables[0] && !g.table.isPerson() && len(doubtful) == 0 && slices.Equal(g.table.link.theirs, []string{own.key()})
+			mapped := s.catalogue[rows.name]
+			if found[rows] != "" || (mapped != nil && mapped.name != g.target.name) || (!isPlain && g.answer == answerGroups) || len(g.target.unique) == 0 {
+				continue
+			}
+			found[rows] = g.target.name
+			s.guessedColumns[rows] = map[string]string{"id": g.target.key(), "name": g.target.label()}
+			if isPlain && (g.answer == answerGroups || len(g.places) == 0) {
+				found[links] = g.table.name
+				s.guessedColumns[links] = map[string]string{"user_id": g.table.link.own[0], links.fields[1].name: g.column}
+			}
+		}
+	}
+	return found, nil
+}
+
+// login returns the column with the name that people sign in with, or "".
+func (o outline) login() string {
+	if name := nearest("username", o.columns); name != "" {
+		return name
+	}
+	for _, plain := range []string{"uid", "userid", "name", "nickname", "nick", "alias", "screenname", "user"} {
+		name := o.named(plain)
+		isOnlyName := nearest("email", o.columns) == ""
+		if o.attribute(name).category == "S" && (isOnlyName || (slices.Contains(o.unique, name) && !strings.HasSuffix(plain, "id"))) {
+			return name
+		}
+	}
+	return ""
+}
+
+// usersQuery returns a query that adds the password, email address and username from linked tables, or "" if there is nothing to add.
+func (v *survey) usersQuery() string {
+	own := v.tables[0]
+	var added []string
+	for _, field := range []string{"password_hash", "email", "username"} {
+		if nearest(field, own.columns) != "" || (field == "username" && own.login() != "") {
+			continue
+		}
+		for _, r := range v.tables[1:] {
+			if column := r.columnFor(field); column != "" && r.via == own && !r.unread && !r.unmatched && !r.isLink(column) {
+				added = append(added, r.selectField(field, column)...)
+				break
+			}
+		}
+	}
+	if len(added) == 0 || len(own.unique) == 0 { // a query can't have a key of several columns
+		return ""
+	}
+	return "SELECT u.*, " + strings.Join(added, ", ") + " FROM " + own.sql() + " u"
+}
+
+// selectField returns the subqueries for a field of the users. A password hash brings its salt and its algorithm along.
+func (r *related) selectField(field, column string) []string {
+	named := *r
+	named.alias = "t"
+	subquery := func(as, selected string) string {
+		return fmt.Sprintf("(SELECT t.%s FROM %s t WHERE %s AND t.%s IS NOT NULL%s LIMIT 1) AS %s", quoted(selected), r.sql(), named.joinCondition(), quoted(column), named.currentRow(), as)
+	}
+	all := []string{subquery(field, column)}
+	for _, part := range []string{"salt", "password_algorithm"} {
+		if found := nearest(part, r.columns); field == "password_hash" && found != "" && nearest(part, r.via.columns) == "" {
+			all = append(all, subquery(part, found))
+		}
+	}
+	return all
+}
+
+// columnFor returns the column that holds a user's password, email address or username, or "".
+func (r *related) columnFor(field string) string {
+	column := nearest(field, r.columns)
+	switch {
+	case r.authored, nameIs(contentName, r.name), hasWord(r.name, sideTableWords...), hasWord(r.name, "previous", "past", "used"), r.named("host", "server", "url") != "" && !r.isPerson():
+	case field == "username" && r.isPerson() && (column != "" || nearest("email", r.via.columns) == "" || slices.Contains(r.via.unique, r.link.own[0])):
+		return r.login()
+	case field == "email" && r.isPerson():
+		return column
+	case field == "email" && strings.Contains(plainName(r.name), "email"):
+		return cmp.Or(column, r.named("address"))
+	case field == "password_hash" && (r.isPerson() || (!r.isParent && (r.isAboutAccount() || hasWord(r.name, "auth", "authentication", "identities")))):
+		return column
+	}
+	return ""
+}
+
+// currentRow is the end of a query that prefers the primary row, and then the newest.
+func (r *related) currentRow() string {
+	var order []string
+	for _, column := range []string{r.named("primary", "isprimary", "isdefault", "iscurrent"), nearest("created_at", r.columns), r.key()} {
+		if column != "" && !r.isSingle() {
+			order = append(order, r.value(column).expression+" DESC NULLS LAST")
+		}
+	}
+	sql := ""
+	if deleted := r.named("deletedat", "revokedat"); deleted != "" && !r.isPerson() {
+		sql = " AND " + r.value(deleted).expression + " IS NULL"
+	}
+	if len(order) > 0 {
+		sql += " ORDER BY " + strings.Join(order, ", ")
+	}
+	return sql
+}

@@ -1,0 +1,323 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// This file finds the tables that are linked to the users. What their columns mean is in facts.go and grants.go.
+
+// related is a table, and the way from a user to its rows.
+type related struct {
+	*outline
+	title string // its name in decisions
+	alias string
+	from  string   // the FROM clause that leads to it from the users, whose alias is u
+	via   *related // nil for the table of users
+	link  tableLink
+	// linkFilter selects the rows about users, in a table that can refer to several kinds of things.
+	linkFilter string
+
+	isParent     bool // via refers to it. Otherwise it refers to via
+	authored     bool // the link only says who made or owns a row
+	unmatched    bool // only names suggest the link, and no value does
+	namedAsLink  bool // see isNamedAsLink
+	isMembership bool // see listsMembers
+	unread       bool // it or a table on the way is hidden
+}
+
+// survey holds the tables that are linked to the users, the table of users first.
+type survey struct {
+	all    outlines
+	tables []*related
+}
+
+// surveyFrom follows links in both directions from the users and from the tables that stand for the same person.
+// From those tables' parents and from memberships it goes one step further, to the organization that may be suspended.
+func surveyFrom(ctx context.Context, conn *pgx.Conn, all outlines, users *outline, from string) (*survey, error) {
+	own := &related{outline: users, title: users.name, alias: "u", from: from}
+	v := &survey{all: all, tables: []*related{own}}
+	for i := 0; i < len(v.tables); i++ {
+		r := v.tables[i]
+		if r.isPerson() || (r.via.isPerson() && !r.authored && (r.isParent || r.isMembership)) {
+			v.addParents(r)
+		}
+		if r == own || (r.via == own && r.isPerson()) {
+			if err := v.addChildren(ctx, conn, r); err != nil {
+				return nil, err
+			}
+		}
+	}
+	v.addTablesOfGroups()
+	return v, nil
+}
+
+// isPerson tells whether a row is the user, or the same person in another table.
+func (r *related) isPerson() bool {
+	if r.via == nil {
+		return true
+	}
+	if r.authored || r.via.via != nil {
+		return false
+	}
+	if r.isParent {
+		return nameIs(personName, r.name) || slices.Contains(r.via.unique, r.link.own[0])
+	}
+	return nameIs(personName, r.name) && r.isSingle()
+}
+
+// isSingle tells whether a user has at most one row.
+func (r *related) isSingle() bool {
+	return r.via == nil || r.isParent || slices.Contains(r.unique, r.link.own[0])
+}
+
+// isLink tells whether a column is part of the way to the table.
+func (r *related) isLink(column string) bool {
+	if r.isParent {
+		return slices.Contains(r.link.theirs, column)
+	}
+	return slices.Contains(r.link.own, column) || strings.HasPrefix(r.linkFilter, quoted(column))
+}
+
+// value returns a column as queries with r.from refer to it.
+func (r *related) value(column string) attribute {
+	a := r.attribute(column)
+	a.expression = r.alias + "." + quoted(column)
+	return a
+}
+
+// linkText says how the table is linked, for people.
+func (r *related) linkText() string {
+	child, parent := r, r.via
+	if r.isParent {
+		child, parent = parent, child
+	}
+	return fmt.Sprintf("%s.%s = %s.%s", child.title, strings.Join(r.link.own, "+"), parent.title, strings.Join(r.link.theirs, "+"))
+}
+
+// joinCondition compares the columns of the link. Columns of different types are compared as text, because a cast could fail.
+func (r *related) joinCondition() string {
+	child, parent := r, r.via
+	if r.isParent {
+		child, parent = parent, child
+	}
+	var all []string
+	for i, name := range r.link.own {
+		all = append(all, sameValue(child.value(name), parent.value(r.link.theirs[i])))
+	}
+	if r.linkFilter != "" {
+		all = append(all, r.alias+"."+r.linkFilter)
+	}
+	return strings.Join(all, " AND ")
+}
+
+func sameValue(own, theirs attribute) string {
+	format := "%s::text = %s::text"
+	switch {
+	case own.category == "A":
+		format = "%[2]s::text = ANY (%[1]s::text[])"
+	case nearest("email", []string{theirs.name}) != "":
+		format = "lower(%s::text) = lower(%s::text)"
+	case own.kind == theirs.kind, own.category == "N" && theirs.category == "N":
+		format = "%s = %s"
+	}
+	return fmt.Sprintf(format, own.expression, theirs.expression)
+}
+
+// add adds a table, unless it is there already by a link that says at least as much.
+func (v *survey) add(r *related) {
+	r.title = r.name
+	if r.schema != v.tables[0].schema {
+		r.title = r.schema + "." + r.name
+	}
+	r.alias = fmt.Sprintf("t%d", r.oid)
+	r.from = fmt.Sprintf("%s JOIN %s %s ON %s", r.via.from, r.qualified(), r.alias, r.joinCondition())
+	r.unread = r.hidden || r.via.unread
+	r.namedAsLink = v.isNamedAsLink(r)
+	r.isMembership = v.listsMembers(r)
+	if i := slices.IndexFunc(v.tables, func(known *related) bool { return known.oid == r.oid }); i < 0 {
+		v.tables = append(v.tables, r)
+	} else if (v.tables[i].authored || v.tables[i].unmatched) && !r.authored && !r.unmatched && !strings.Contains(r.via.from, r.alias+" ") {
+		v.tables[i] = r
+	}
+}
+
+func (v *survey) addParents(child *related) {
+	for _, a := range child.attributes {
+		if link := v.all.referenceOf(child.outline, a.name); link.to != nil && a.readable {
+			v.add(&related{outline: link.to, via: child, link: link, isParent: true, authored: nameIs(authorName, a.name)})
+		}
+	}
+}
+
+func (v *survey) addChildren(ctx context.Context, conn *pgx.Conn, parent *related) error {
+	for i := range v.all {
+		o := &v.all[i]
+		if !o.isTable || o.oid == parent.oid {
+			continue
+		}
+		candidates := v.linksTo(o, parent)
+		for _, r := range candidates {
+			if r.unmatched && !r.hidden && !parent.unread {
+				const probe = "SELECT count(*) = 0 FROM %s JOIN (SELECT * FROM %s LIMIT 1000) %s ON %s"
+				if err := conn.QueryRow(ctx, fmt.Sprintf(probe, parent.from, o.qualified(), r.alias, r.joinCondition())).Scan(&r.unmatched); err != nil {
+					return err
+				}
+			}
+			v.add(r)
+			if !r.unmatched {
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// linksTo returns the ways in which a table may refer to a person, the most telling first.
+func (v *survey) linksTo(o *outline, parent *related) (all []*related) {
+	rank := map[*related]int{}
+	for _, column := range o.columns {
+		add := func(link tableLink, byName bool) {
+			r := &related{outline: o, alias: "probed", via: parent, link: link, unmatched: byName, authored: nameIs(authorName, column)}
+			if byName {
+				r.linkFilter = kindFilter(o, column, parent.noun())
+			}
+			switch {
+			case r.authored:
+				rank[r] = 3
+			case nameIs(targetName, column):
+			case strings.HasPrefix(plainName(column), "user"), strings.HasPrefix(plainName(column), parent.noun()):
+				rank[r] = 1
+			default:
+				rank[r] = 2
+			}
+			all = append(all, r)
+		}
+		if slices.ContainsFunc(o.foreignKeys, func(k foreignKey) bool { return slices.Contains(k.Own, column) }) {
+			if link := v.all.referenceOf(o, column); link.to != nil && link.to.oid == parent.oid {
+				add(link, false)
+				continue
+			}
+			if plainName(column) != "userid" || parent.isTable { // a view of the users has no foreign keys to it
+				continue
+			}
+		}
+		for _, theirs := range v.columnsMeantBy(o, column, parent) {
+			if !parent.attribute(theirs).readable {
+				continue
+			}
+			link := tableLink{parent.outline, []string{column}, []string{theirs}}
+			for _, tenant := range parent.columns { // an ID that is not unique counts only within its tenant
+				if !slices.Contains(parent.unique, theirs) && tenant != theirs && slices.Contains(o.columns, tenant) && nameIs(placeName, tenant) {
+					link.own, link.theirs = append(link.own, tenant), append(link.theirs, tenant)
+				}
+			}
+			add(link, true)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *related) int { return cmp.Compare(rank[a], rank[b]) })
+	return all
+}
+
+// columnsMeantBy returns the columns of a person whose values a column may hold, going by its name.
+func (v *survey) columnsMeantBy(o *outline, column string, person *related) []string {
+	a, plain := o.attribute(column), plainName(column)
+	if !strings.Contains("NS", a.category) && a.kind != "uuid" {
+		return nil
+	}
+	key := cmp.Or(person.key(), person.named("userid", "uid"))
+	noun, _ := referredNoun(a)
+	if o.schema != person.schema && (a.kind != "uuid" || noun != "user") { // numbers and names match by chance in another tenant's schema
+		return nil
+	}
+	if person.via != nil {
+		if noun == person.noun() {
+			return []string{key}
+		}
+		return nil
+	}
+	login, email := cmp.Or(nearest("username", person.columns), person.named("name")), nearest("email", person.columns)
+	isVague := slices.Contains([]string{"member", "entity", "principal", "account", "person", "author", "owner", "creator"}, noun)
+	switch {
+	case plain == "username", plain == "login":
+		return []string{login, email, key}
+	case plain == "email", plain == "useremail":
+		return []string{email}
+	case strings.HasSuffix(noun, "user"), noun == person.noun(), hasWord(column, "uid"), strings.HasSuffix(plain, "user"), column == key && plain != "id" && strings.HasPrefix(plain, person.noun()):
+		if a.category == "N" {
+			return []string{key}
+		}
+		return []string{key, person.named("uuid", "uid"), login}
+	case kindFilter(o, column, "") != "", isVague && v.all.referenceOf(o, column).to == nil:
+		return []string{key}
+	}
+	return nil
+}
+
+// kindFilter returns the condition on model_type under which model_id means a user, or "" if the table has no such column.
+func kindFilter(o *outline, column, userNoun string) string {
+	noun, _ := referredNoun(o.attribute(column))
+	kind := o.attribute(o.named(noun+"type", noun+"kind"))
+	if noun == "" || noun == "user" || noun == userNoun || (kind.category != "S" && kind.category != "E") {
+		return ""
+	}
+	return quoted(kind.name) + "::text ~* " + literal("(^|[^a-z_])(user|"+regexp.QuoteMeta(userNoun)+")s?$")
+}
+
+// The columns that surveyUsers adds to the users.
+const (
+	personID    = `"keystone id"`
+	personLogin = `"keystone login"`
+	personIdle  = `"keystone idle"` // the user's own row keeps them out
+)
+
+// surveyUsers surveys the tables around the planned users. If those come from a query, it starts at the table that has their IDs.
+func (s *Source) surveyUsers(ctx context.Context, conn *pgx.Conn) (*survey, error) {
+	t := s.tables[usersShape]
+	id, _ := t.relation.find(t.columns[t.at["id"]])
+	users := s.allSchemas.first(func(o *outline) bool {
+		return o.oid == id.originTable || (o.schema == t.relation.schema && o.name == t.relation.name)
+	})
+	join := ""
+	if users != nil && t.relation.query != "" {
+		join = fmt.Sprintf(" JOIN %s origin ON origin.%s = %s", users.qualified(), quoted(id.originColumn), personID)
+	}
+	if users == nil {
+		users = &outline{name: t.relation.name, columns: t.relation.free(nil), attributes: t.relation.columns, unique: []string{id.name}}
+		if len(s.path) > 0 {
+			users.schema = s.path[0]
+		}
+	}
+	var columns strings.Builder
+	for _, a := range users.attributes {
+		if a.readable {
+			columns.WriteString(", " + quoted(a.name))
+		}
+	}
+	from := fmt.Sprintf("(SELECT %s%s FROM %s) u", t.personColumns(), &columns, t.sql())
+	if join != "" {
+		from = fmt.Sprintf("(SELECT person.*%s FROM (SELECT %s FROM %s) person%s) u", &columns, t.personColumns(), t.sql(), join)
+	}
+	return surveyFrom(ctx, conn, s.allSchemas, users, from)
+}
+
+func (t *table) personColumns() string {
+	return fmt.Sprintf("%s AS %s, %s AS %s, (%s OR %s) AS %s", t.column("id"), personID, t.login(), personLogin, t.idle(), t.gone, personIdle)
+}
+
+// login is the SQL for the name by which people know a user.
+func (t *table) login() string {
+	var names []string
+	for _, name := range []string{"username", "email", "id"} {
+		if _, ok := t.at[name]; ok {
+			names = append(names, "nullif("+t.text(name)+"::text, '')")
+		}
+	}
+	return "left(coalesce(" + strings.Join(names, ", ") + ", ''), 60)"
+}

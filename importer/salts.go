@@ -1,0 +1,88 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/internal/text/lazyregexp"
+)
+
+// This file joins a bare password hash with its salt from another column. A wrong answer lets nobody in: no password then matches.
+
+// saltAnswer matches the answers that say how an application hashes passwords.
+var saltAnswer = lazyregexp.New(`^(pbkdf2|pbkdf2-sha(1|256|512)-[1-9]\d{0,6}|(md5|sha1|sha256|sha512)-password-(hex)?salt|(md5|sha1)-salt-password)$`)
+
+const (
+	answerPBKDF2 = "pbkdf2" // with the parameters in another column
+	hexPattern   = `'^([0-9a-fA-F]{2}){16,}$'`
+)
+
+// planSalt applies the decision about the users' salts, or asks for one if their hashes lack a salt.
+func (s *Source) planSalt(ctx context.Context, conn *pgx.Conn, _ *survey) error {
+	users := s.tables[usersShape]
+	salt, hasSalt := users.relation.find(nearest("salt", users.relation.free(nil)))
+	if !hasSalt || !salt.readable || !users.reads("password_hash") {
+		return nil
+	}
+	hash := users.column("password_hash") + "::text"
+	if users.kind("password_hash") == "bytea" {
+		hash = fmt.Sprintf("(CASE WHEN length(%[1]s) IN (16, 20, 32, 64) THEN encode(%[1]s, 'hex') END)", users.column("password_hash"))
+	}
+	algorithm := "''"
+	if column := nearest("password_algorithm", users.relation.free(nil)); column != "" {
+		algorithm = quoted(column) + "::text"
+	}
+	s.saltKey = s.titleOf(users) + "." + salt.name
+	isBare := hash + " ~ " + hexPattern + " AND " + quoted(salt.name) + " IS NOT NULL"
+	if means, _ := s.mapping.decision(s.saltKey); saltAnswer.MatchString(means.Rule) {
+		joined := fmt.Sprintf("coalesce(CASE WHEN %s THEN %s END, %s)", isBare, saltedHash(means.Rule, hash, salt, algorithm), users.text("password_hash"))
+		users.computed = map[string]string{"password_hash": joined}
+		return nil
+	}
+	who, err := users.countWhere(ctx, conn, isBare)
+	if err != nil || who.count == 0 {
+		return err
+	}
+	described, err := users.countWhere(ctx, conn, algorithm+` ~ '^\$pbkdf2-sha\d+\$i=\d+[^$]*\$$'`)
+	q := Question{
+		Key: s.saltKey, optional: true,
+		Text: fmt.Sprintf("The password hashes of %s don't say how they were made. Look that up in your application, and check your answer with keystone import test-login.", who),
+		Choices: []Choice{
+			{"pbkdf2-sha256-10000", "PBKDF2 with SHA-256 and 10,000 rounds. You can also write sha1, sha512 or another number"},
+			{"sha256-password-salt", "one digest of the password and then the salt. You can also write md5, sha1 or sha512"},
+			{"sha256-password-hexsalt", "the same, with the salt in hexadecimal capitals"},
+			{"sha1-salt-password", "one digest of the salt and then the password. You can also write md5"},
+			{accessIgnored, "these users must set a new password"},
+		},
+	}
+	if described.count > 0 {
+		q.guess = answerPBKDF2
+	}
+	s.ask(q)
+	return err
+}
+
+// saltedHash is the SQL that writes a hexadecimal hash and its salt in a format that Keystone knows.
+func saltedHash(answer, hash string, salt attribute, algorithm string) string {
+	saltBytes, hashBytes := quoted(salt.name), "decode("+hash+", 'hex')"
+	if salt.kind != "bytea" {
+		saltBytes = "textsend(" + saltBytes + "::text)"
+	}
+	parts := strings.Split(answer, "-")
+	switch {
+	case parts[0] == answerPBKDF2:
+		if len(parts) > 1 {
+			algorithm = literal("$pbkdf2-" + parts[1] + "$i=" + parts[2] + "$")
+		}
+		return fmt.Sprintf(`%s || translate(encode(%s, 'base64') || '$' || encode(%s, 'base64'), E'=\n', '')`, algorithm, saltBytes, hashBytes)
+	case parts[1] == "salt":
+		return fmt.Sprintf("'%s$' || %s::text || '$' || lower(%s)", parts[0], quoted(salt.name), hash)
+	case parts[2] == "hexsalt":
+		saltBytes = "textsend(upper(encode(" + saltBytes + ", 'hex')))"
+	}
+	scheme := "{S" + strings.ToUpper(strings.TrimSuffix(parts[0], "1")) + "}"
+	return fmt.Sprintf(`'%s' || translate(encode(%s || %s, 'base64'), E'\n', '')`, scheme, hashBytes, saltBytes)
+}
