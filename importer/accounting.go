@@ -47,7 +47,8 @@ func (s *Source) accountForTables(ctx context.Context, conn *pgx.Conn) error {
 	}
 	s.nameLocalRoles()
 	for _, step := range []func(context.Context, *pgx.Conn, *survey) error{
-		s.askAboutUsers, s.planSalt, s.askAboutRestrictions, s.askAboutDoubts, s.askAboutGrants, s.applyDecisions, s.noteUnconfirmed, s.noteNesting,
+		s.askAboutUsers, s.planSalt, s.askAboutRestrictions, s.askAboutDoubts, s.askAboutGrants, s.askAboutUnknownColumns,
+		s.applyDecisions, s.noteUnconfirmed, s.noteNesting,
 	} {
 		if err := step(ctx, conn, v); err != nil {
 			return err

@@ -83,6 +83,11 @@ var restrictingLayouts = []layout{
 		tables: threeUsers + `ALTER TABLE users ADD approved bool DEFAULT false`,
 	},
 	{name: "nobody is active", want: "ann bob cid", answers: "users.active=ignored", stopsOld: true, tables: threeUsers + `ALTER TABLE users ADD active bool`},
+	{
+		name: "columns with unknown names", want: "ann -bob -cid", answers: "users.verbannt=blocked users.access_window_start=blocked", stopsOld: true,
+		tables: threeUsers + `ALTER TABLE users ADD verbannt bool, ADD show_tips bool, ADD access_window_start time, ADD type text DEFAULT 'person';
+			UPDATE users SET verbannt = id = 2, show_tips = id = 1; UPDATE users SET access_window_start = '08:00' WHERE id = 3`,
+	},
 	{name: "no users", answers: "users=ignored", stopsOld: true, tables: threeUsers + `DELETE FROM users`},
 	{
 		name: "two tables of accounts", want: "ann bob cid", answers: "staff.password=ignored",

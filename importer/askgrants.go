@@ -114,6 +114,11 @@ func (s *Source) askAboutGrant(ctx context.Context, conn *pgx.Conn, v *survey, g
 	if err := conn.QueryRow(ctx, query+from).Scan(&names, &places, &isShared); err != nil {
 		return err
 	}
+	if !g.sure && len(names) == 1 && g.table.isPerson() && hasWord(g.column, "type", "kind") {
+		if others, err := countPeople(ctx, conn, g.from, "coalesce("+g.value.expression+"::text, '') = ''"); err != nil || others.count == 0 {
+			return err // everybody is of the same type
+		}
+	}
 	q := Question{Key: g.key, optional: links == nil, Choices: choices(g.answer, answerRoles, answerGroups)}
 	q.Text = fmt.Sprintf("This seems to give %s to %s.", g.answer, who)
 	if len(names) > 0 && (g.sure || !g.value.isJSON()) {

@@ -242,7 +242,7 @@ func columnQuestion(ctx context.Context, conn *pgx.Conn, key, from string, a att
 		suspected = accessOneOf
 	}
 	switch {
-	case suspected == accessSecondFactor && a.category == "S":
+	case suspected == accessSecondFactor && a.category == "S" && !hasWord(a.name, "confirmed", "enabled", "type", "method"):
 		q.Choices = choices(suspected, answerApp)
 		return q, nil
 	case suspected == accessSecondFactor, suspected == accessMustChange, suspected == accessPasswordUntil:

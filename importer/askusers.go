@@ -73,6 +73,10 @@ func (s *Source) askAboutWideGates(ctx context.Context, conn *pgx.Conn, total in
 		if err != nil {
 			return err
 		}
+		if plainName(g.column.name) == "expired" && who.count > 0 && who.count < total {
+			text := fmt.Sprintf("This is set for %s. It may be about the account or only about the password.", who)
+			s.ask(Question{Key: s.titleOf(users) + "." + g.column.name, Text: text, Choices: choices(g.means.Rule, accessMustChange), optional: true})
+		}
 		if 4*who.count <= 3*total {
 			continue
 		}
@@ -144,4 +148,49 @@ func (s *Source) noteUnconfirmed(ctx context.Context, conn *pgx.Conn, _ *survey)
 		}
 	}
 	return nil
+}
+
+// askAboutUnknownColumns asks about each unexplained flag or category by which people differ, because no list of names is complete.
+// Only a new mapping gets these questions, unless the name is about signing in.
+func (s *Source) askAboutUnknownColumns(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	for _, r := range v.tables {
+		if _, decided := s.mapping.decision(r.title); !r.isPerson() || r.unread || (decided && r.via != nil) {
+			continue
+		}
+		for _, a := range r.attributes {
+			f, isAboutSignIn := r.columnFact(a.name), nameIs(signInLimitName, a.name)
+			_, isListed := s.mapping.Decisions[f.key]
+			isUnknown := (a.category == "B" || a.category == "E") && !hasWord(a.name, unrelated...) && !nameIs(preferenceName, a.name)
+			isWanted := isAboutSignIn || ((isUnknown || nameIs(signInSourceName, a.name)) && (s.isDraft || isListed))
+			if !isWanted || !a.readable || s.explainsColumn(v, f) {
+				continue
+			}
+			text := "coalesce(nullif(" + f.value.expression + "::text, 'false'), '')"
+			usual := fmt.Sprintf("(SELECT mode() WITHIN GROUP (ORDER BY %s) FROM %s WHERE NOT %s)", text, f.from, personIdle)
+			who, err := countPeople(ctx, conn, f.from, text+" <> "+usual+" AND NOT "+personIdle)
+			if err != nil {
+				return err
+			}
+			if who.count == 0 {
+				continue
+			}
+			q, err := columnQuestion(ctx, conn, f.key, f.from, f.value, accessBlocked)
+			if err != nil {
+				return err
+			}
+			q.Text = fmt.Sprintf("Keystone does not know this column, which sets %s apart from the others. Does it affect access?%s", who, q.Text)
+			q.Choices, q.optional = choices(accessBlocked, accessAllowed, answerRoles), !isAboutSignIn
+			s.ask(q)
+		}
+	}
+	return nil
+}
+
+// explainsColumn tells whether the mapping or another kind of question deals with a column.
+func (s *Source) explainsColumn(v *survey, f fact) bool {
+	users := s.tables[usersShape]
+	_, hasRule := s.mapping.Tables[usersShape.name].Access[f.column]
+	rule, _ := guessAccess(f.value)
+	return (f.table.via == nil && (hasRule || users.hasGate(f.column) || slices.Contains(users.columns, f.column))) || rule != accessIgnored ||
+		users.readsFact(f) || s.tables[identitiesShape].readsFact(f) || v.grantOf(f).answer != ""
 }

@@ -212,6 +212,9 @@ func (f fact) suspectedRule() (rule string, clear bool) {
 
 // timed returns the value as the rule needs it. A text that is no time counts as the time that restricts most.
 func (a attribute) timed(rule string) attribute {
+	if rule == accessBlocked && strings.HasPrefix(a.kind, "time ") { // a time of day can only be set or not
+		a.expression, a.category = gate{column: a}.name()+"::text", "S"
+	}
 	unreadable := map[string]string{accessValidUntil: "-infinity", accessPasswordUntil: "-infinity", accessBlockedUntil: "infinity", accessValidFrom: "infinity"}[rule]
 	if a.category == "S" && unreadable != "" {
 		a.expression = "coalesce(" + a.instant() + ", CASE WHEN lower(" + gate{column: a}.name() + ") NOT IN (" + literals(notSet) + ") THEN timestamptz '" + unreadable + "' END)"

@@ -38,6 +38,7 @@ func (v *survey) grantOf(f fact) grant {
 	case nameIs(authorName, f.value.name) && !hasWord(f.value.name, "admin"):
 	case nameIs(roleName, name):
 		g.answer = answerRoles
+		g.sure = g.sure && (!isPersonal || g.target != nil || nameIs(ownRoleName, name)) // people type in their own job_role
 	case nameIs(groupName, name):
 		noun, _ := referredNoun(f.value)
 		isSubject := !r.isPerson() && strings.Contains(plainName(r.name), noun) // unlike user_roles.tenant_id, or the company that people type in

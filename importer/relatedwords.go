@@ -30,10 +30,15 @@ var (
 	liftedName = lazyregexp.New(`^(is)?(lifted|revoked|released|unbanned|unblocked|unlocked|unsuspended|reinstated|cancell?ed)(at|on|date)?$`)
 	// signInName is a column or a setting that is about a person's sign-in wherever it is.
 	signInName = lazyregexp.New(`banned|suspend|deactivat|lockout|login|logon|signin|account|\buser (status|disabled|locked|blocked)`)
-	secretName = lazyregexp.New(`secret|passw|pwd|token|hash|salt|seed|key|\bpin\b|otp|factor|mfa|2fa`)
+	// signInLimitName is a column that says how or when a person may sign in, and signInSourceName one that says who checks the password.
+	signInLimitName  = lazyregexp.New(`^(is|use|can|allow|enable)?((password|local|web|ui)(login|signin|auth|access)|(login|logon|access)(window|time)(start|end|from|to))$`)
+	signInSourceName = lazyregexp.New(`^(auth|authentication)(source|service|type|method|provider|backend)?(id)?$|^login(type|source|method)$`)
+	preferenceName   = lazyregexp.New(`\b(show|hide|notify|display|email|mail|digest|seen|tour|onboard\w*|dark|format|language|locale|gender|sound|color|consent|lockout)\b`)
+	secretName       = lazyregexp.New(`secret|passw|pwd|token|hash|salt|seed|key|\bpin\b|otp|factor|mfa|2fa`)
 
-	roleName  = lazyregexp.New(`(role|authority)(entity|name|(target)?id|slug|code|type)?$`)
-	groupName = lazyregexp.New(`(group|grp|team|department|organi[sz]ation|\borg|workspace|tenant|company|cohort)(entity|name|id)?$|^gid$`)
+	roleName    = lazyregexp.New(`(role|authority)(entity|name|(target)?id|slug|code|type)?$`)
+	ownRoleName = lazyregexp.New(`^(user|app|global|system|site|instance|account|access|admin|auth|org|team)?(role|authority)`)
+	groupName   = lazyregexp.New(`(group|grp|team|department|organi[sz]ation|\borg|workspace|tenant|company|cohort)(entity|name|id)?$|^gid$`)
 	// rankName is a column whose value may be a privilege, and adminName one that is a privilege if it is set.
 	rankName  = lazyregexp.New(`(permission|privilege|\bright|capability|level|\brank|policy)(id|name)?$|^(user|account|member|membership|a)?(type|kind)(id)?$`)
 	adminName = lazyregexp.New(`^(is|has)?(super|sys|system|site|global|instance|server|root|scheme|org|team|group)?` +
