@@ -82,6 +82,8 @@ func inspect(ctx context.Context, address string, m Mapping, then func(*Source, 
 	for name, value := range map[string]string{"client_encoding": "UTF8", "datestyle": "ISO", "timezone": "UTC"} {
 		config.RuntimeParams[name] = value
 	}
+	// In a freshly restored database, PostgreSQL overestimates the rows and would spend seconds compiling each small query.
+	config.RuntimeParams["jit"] = "off"
 	if config.RuntimeParams["application_name"] == "" {
 		config.RuntimeParams["application_name"] = "keystone import"
 	}
