@@ -39,11 +39,15 @@ func TestRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := testcluster.Start(t, 1).Nodes[0]
-	report, err := fromKeycloak(t, database).Import(t.Context(), options(t, first))
+	source := fromKeycloak(t, database)
+	report, err := source.Import(t.Context(), options(t, first))
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := compare(t, database, first, importer.VerifyOptions{})
+	v, err := importer.Verify(t.Context(), source, snapshotOf(first), importer.VerifyOptions{Name: "old", Most: 1000})
+	if err != nil {
+		t.Fatal(err)
+	}
 	var missing int64
 	for _, k := range v.Kinds {
 		missing += k.OnlyAtSource + k.Unrepresentable
