@@ -117,6 +117,8 @@ type Node struct {
 	HasLease  bool       `json:"has_lease"`
 	DiskFree  uint64     `json:"disk_free_bytes"` // Free space on the disk with the node's data. 0 if it is not known.
 	StartedAt *time.Time `json:"started_at"`      // When the node was started. Null if that is not known.
+	// Since when the node has not answered. Absent if the node answers.
+	DownSince *time.Time `json:"down_since,omitzero"`
 	// The time that the clock of the node's machine shows. Absent if the node does not answer.
 	Clock *time.Time `json:"clock,omitzero"`
 	// By how many milliseconds the node's clock is ahead of the middle one of all nodes' clocks. Negative if it is behind. A node refuses

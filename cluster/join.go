@@ -124,6 +124,7 @@ type admission struct {
 	leases      *leases
 	versionGate *versionGate
 	yield       func(ctx context.Context)
+	dateJoin    func(ctx context.Context)
 	vote        *promotion
 	// takeVote tells this node itself whether it is to vote.
 	takeVote func(context.Context, caller, voteRequest) (done, error)
@@ -141,6 +142,9 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 	}
 	if from.nodeID != request.NodeID {
 		return joinReply{}, iam.Errorf(iam.Forbidden, "The node can't join, because its request and its TLS certificate have different node IDs. Please report this as a bug in Keystone.")
+	}
+	if _, isMember := a.members.byID(request.NodeID); !isMember {
+		a.dateJoin(ctx)
 	}
 	if err := a.lockMembership(ctx); err != nil {
 		return joinReply{}, err

@@ -177,6 +177,7 @@ func (n *Node) wire() {
 	n.admission = &admission{members: n.members, client: n.client, closed: n.closed, alive: n.gossips, leases: n.leases, yield: n.yield, vote: votes, takeVote: n.self.takeVote, logger: c.Logger}
 	n.versionGate = &versionGate{members: n.members, fsm: c.FSM, survey: survey.ask, program: c.Version, joining: &n.admission.mu, last: map[raft.ServerID]memberVersion{}}
 	n.admission.versionGate = n.versionGate
+	n.admission.dateJoin = n.dateJoin
 	n.commits = newCommitNotifier(n.members, c.NoCommitNotices)
 	n.proposer = newProposer(n.members, n.client, c.FSM, fences, n.versionGate, n.commits, n.disk, n.Now, n.closed)
 	n.proposer.watchdog = n.watchdog

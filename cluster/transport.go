@@ -255,10 +255,4 @@ func (m *members) leads() bool {
 func newNodeID(name string) string { return name + "." + iam.NewID().String() }
 
 // nameOf returns the name inside a node id.
-func nameOf(nodeID string) string {
-	const suffix = 1 + 36
-	if len(nodeID) <= suffix {
-		return nodeID
-	}
-	return nodeID[:len(nodeID)-suffix]
-}
+func nameOf(nodeID string) string { return iam.NodeName(nodeID) }

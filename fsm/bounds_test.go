@@ -181,6 +181,7 @@ func heaviest(t *testing.T, m *machine) map[Kind]Command {
 		kindConfirmDate: &ConfirmDate{Day: m.now},
 
 		kindEraseResults: heaviestEraseResults(m),
+		kindRecordAlerts: heaviestRecordAlerts(),
 		kindActivate:     &Activate{Version: 2},
 
 		kindStartBrowser: signIn(m, bob, 90), kindProveBrowser: &ProveBrowser{ID: nth('W', 1), Secret: digest(1), Next: digest(2), Proofs: password()},

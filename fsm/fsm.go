@@ -162,8 +162,9 @@ func (f *FSM) Stop() { f.stopOnce.Do(func() { close(f.stopped) }) }
 
 func (f *FSM) applyEntry(tx *store.Tx, entry *raft.Log) (any, error) {
 	if entry.Type == raft.LogConfiguration {
+		announceNodes(tx, entry.Data)
 		tx.Meta.Configuration, tx.Meta.ConfigurationIndex = entry.Data, entry.Index
-		return nil, nil
+		return nil, tx.Err()
 	}
 	e, cmd, err := decode(entry.Data, f.Version)
 	if err != nil {

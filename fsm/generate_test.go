@@ -76,7 +76,7 @@ var generators = map[Kind]func(*rapid.T, *hints) Command{
 	kindExtendFeed: genExtendFeed, kindRecordExtensionCode: genRecordExtensionCode, kindDisableSiteAccount: genDisableSiteAccount,
 	kindAdvanceFeed: func(*rapid.T, *hints) Command { return &AdvanceFeed{} },
 
-	kindTrimAudit: genTrimAudit, kindEraseResults: genEraseResults,
+	kindTrimAudit: genTrimAudit, kindEraseResults: genEraseResults, kindRecordAlerts: genRecordAlerts,
 	kindSignAudit: genSignAudit,
 
 	kindChangePassword:  genChangePassword,

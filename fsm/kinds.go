@@ -164,6 +164,8 @@ const (
 
 	kindConfirmDate Kind = 710
 
+	kindRecordAlerts Kind = 1420
+
 	kindEraseResults Kind = 920
 
 	kindSetPosix    Kind = 600

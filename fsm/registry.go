@@ -189,6 +189,8 @@ var registry = map[Kind]registration{
 
 	kindConfirmDate: since[ConfirmDate](6),
 
+	kindRecordAlerts: since[RecordAlerts](7),
+
 	kindEraseResults: since[EraseResults](6),
 
 	kindSetPosix:    since[SetPosix](5),

@@ -41,6 +41,9 @@ const ruleDoubtSuspends versionRule = 7
 // Applications get logout tokens for swept sessions too, and after their own deletion.
 const ruleLossesAreAnnounced versionRule = 7
 
+// ruleNodesAreAnnounced: every node that joins or leaves the cluster gets an audit entry.
+const ruleNodesAreAnnounced versionRule = 7
+
 // ruleFormerMembersStayProtected: a person whom a service removes from a protected role or group stays protected for a while.
 const ruleFormerMembersStayProtected versionRule = 6
 

@@ -69,6 +69,8 @@ type Config struct {
 	Node          string
 	// Local is what only this node knows about its setup. Nil: nothing.
 	Local func() doctor.Local
+	// Attention returns the serious findings of all nodes. Nil: they are unknown.
+	Attention func(context.Context) api.Attention
 	// ProbeBackups says why the node could not write a scheduled backup. Nil: it makes none.
 	ProbeBackups func() error
 	Safekeeping  *admin.Safekeeping // nil: no record is kept
@@ -93,6 +95,11 @@ func New(c Config) *engine.Server {
 	}
 	if c.Events == nil {
 		c.Events = new(events.Hub)
+	}
+	if c.Attention == nil {
+		c.Attention = func(context.Context) api.Attention {
+			return api.Attention{Status: api.AttentionUnknown, Time: c.Now().Std()}
+		}
 	}
 	registerGauges(c)
 	registerLimits(c)
@@ -124,6 +131,7 @@ func (c Config) routes() []engine.Route {
 		State: c.State, Login: c.Login, Accounts: c.Site.Accounts, OAuth: c.OAuth, SignIn: c.Site.SignIn, Audit: c.Audit, View: c.View, Store: c.Store, Resources: c.Resources, Cluster: c.Cluster, Streams: c.Streams,
 		Center: c.Center, Follower: c.Follower, Authority: c.Site.Authority, SSH: c.SSH, DisconnectDevices: c.DisconnectDevices, ClusterListeners: c.ClusterListeners, Compact: c.Compact,
 		Backup: c.Backup, CopyLog: c.CopyLog, Stated: c.Stated, Local: c.Local, ProbeBackups: c.ProbeBackups, Safekeeping: c.Safekeeping, Logger: c.Logger, Node: c.Node, Version: c.Version, Started: time.Now(),
+		Attention: c.Attention,
 	}
 	directories := &scimapi.API{SCIM: &scim.Service{State: c.State, Login: c.Login, Accounts: c.Site.Accounts, Resources: c.Resources}}
 	receivers := &signalapi.API{Streams: c.Streams, View: c.View}
@@ -132,6 +140,7 @@ func (c Config) routes() []engine.Route {
 	monitors := &platform.API{
 		Cluster: c.Cluster, Hasher: c.Hasher, Registry: c.Registry, WithoutLease: c.WithoutLease, Impairment: c.Impairment, MetricsToken: c.MetricsToken, Node: c.Node, Version: c.Version,
 		OthersCanHash: c.OthersCanHash,
+		Attention:     c.Attention,
 		OpenAPI:       func() []byte { return OpenAPI(c.Version) },
 	}
 	return slices.Concat(tokens.Routes(), browsers.Routes(), people.Routes(), admins.Routes(), directories.Routes(), followers.Routes(), receivers.Routes(), hosts.Routes(), monitors.Routes())

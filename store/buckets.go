@@ -76,6 +76,7 @@ import (
 //	known_devices_by_expiry  time, user id, device id → user id, device id
 //	data_keys                name → iam.DataKey
 //	key_replacement          "only" → iam.KeyReplacement
+//	alerts                   "only" → iam.Alerts
 //	looks                    client's row id → iam.Look
 //	activity                 time → iam.Activity
 //	activity_by_expiry       time, time → time
@@ -403,7 +404,7 @@ var (
 	}
 
 	// tables in the order in which Check and Load walk them.
-	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks, &madeCredentials, &ruleMarks, &leakedSecrets, &siteProfiles, &invitations, &accessRequests, &sitePeople, &dormantAccounts, &blockedNames, &reportedBlocks, &authority, &posixIdentities, &posixState, &sshKeys, &sshAuthority, &siteProtection, &keyReplacement, &deletedClients}
+	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks, &madeCredentials, &ruleMarks, &leakedSecrets, &siteProfiles, &invitations, &accessRequests, &sitePeople, &dormantAccounts, &blockedNames, &reportedBlocks, &authority, &posixIdentities, &posixState, &sshKeys, &sshAuthority, &siteProtection, &keyReplacement, &deletedClients, &alerts}
 )
 
 const metaBucket = "meta"

@@ -71,6 +71,8 @@ var timeFields = map[string]timeKind{
 
 	"KeyReplacement.FinishedAt": byClock,
 
+	"Alert.Since": byClock, "Alert.EndedAt": byClock,
+
 	"RuleMarks.ProtectedUntil": byClock, "RuleMarks.OffboardedAt": byClock,
 
 	"SitePerson.PasswordEndedAt": byClock, "SitePerson.UnusedSince": byClock, "KeptPassword.SetAt": byClock, "SiteUse.SignedInAt": byClock,

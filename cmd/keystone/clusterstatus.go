@@ -106,6 +106,9 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 			fmt.Fprintln(out, "DISK FULL: nothing can be changed until you free some disk space. Reading still works.")
 		}
 		for _, n := range status.Nodes {
+			if n.DownSince != nil {
+				fmt.Fprintf(out, "The node %q has not answered since %s.\n", n.Name, n.DownSince.UTC().Format("2006-01-02 15:04 MST"))
+			}
 			if n.Trouble != "" {
 				fmt.Fprintf(out, "%s: %s\n", n.Name, n.Trouble)
 			}

@@ -21,7 +21,7 @@ var commandGroups = []struct{ title, commands string }{
 	{"Connect applications and services", "authority client key listener proxy saml scope token webhook"},
 	{"Configure", "apply config dump secret settings"},
 	{"Run clusters and sites", "backup cluster recovery-kit restore site upgrade"},
-	{"Watch and troubleshoot", "analytics audit bench debug doctor health"},
+	{"Watch and troubleshoot", "analytics audit bench debug doctor health support-bundle"},
 	{"Move data in and out", "export import"},
 	{"Work with a remote cluster", "login logout"},
 	{"Get help", "completion docs help openapi version"},

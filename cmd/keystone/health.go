@@ -23,12 +23,16 @@ func healthCommand() *cobra.Command {
 		Short: "Check whether a node is ready; the exit code is 0 if it is",
 		Example: `  keystone health
   keystone health --wait 1m
+  keystone health --notice
   keystone health --url https://10.0.0.7:8000 --ca ca.pem`,
 		Args: cobra.NoArgs,
 	}
 	config.AddFlags(cmd.Flags(), "data")
 	cmd.Flags().StringVar(&url, "url", "", "URL of the node to ask; needs no token (default: the node on this machine)")
 	cmd.Flags().DurationVar(&wait, "wait", 0, "maximum time to wait for the node to become ready, for example after a restart")
+	notice := cmd.Flags().Bool("notice", false, "for a shell login: print the serious findings of all nodes, or nothing if there are none, and always exit with 0")
+	cmd.MarkFlagsMutuallyExclusive("notice", "url")
+	cmd.MarkFlagsMutuallyExclusive("notice", "wait")
 	operator.CAFlag(cmd)
 	check := func() error {
 		ask := func(ctx context.Context, c *client.Client) error {
@@ -51,6 +55,10 @@ func healthCommand() *cobra.Command {
 		return ask(ctx, c)
 	}
 	cmd.RunE = func(*cobra.Command, []string) error {
+		if *notice {
+			printLoginNotice(cmd)
+			return nil
+		}
 		for until := time.Now().Add(wait); ; time.Sleep(healthPause) {
 			if err := check(); err == nil || !time.Now().Before(until) || cmd.Context().Err() != nil {
 				return err

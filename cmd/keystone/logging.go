@@ -13,6 +13,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/internal/ops/support"
 )
 
 // newLogger writes JSON for programs and coloured lines for people.
@@ -30,6 +31,15 @@ func flushLog(log *slog.Logger) {
 	if h, ok := log.Handler().(*tidyHandler); ok && h.batch != nil {
 		_ = h.batch.flush() // nobody is left to be told
 	}
+}
+
+// keepRecentLines has a new logger from newLogger remember its lines for support bundles, except debug lines and ordinary requests.
+func keepRecentLines(log *slog.Logger) *support.RecentLog {
+	recent := new(support.RecentLog)
+	if h, ok := log.Handler().(*tidyHandler); ok {
+		h.recent = slog.NewJSONHandler(recent, nil)
+	}
+	return recent
 }
 
 // showControls makes control characters visible in lines with colors, which cannot pass cli.Filter as a whole.
@@ -50,9 +60,10 @@ var builtIn = []string{slog.TimeKey, slog.LevelKey, slog.MessageKey, slog.Source
 // name; others are called time_2 and so on.
 type tidyHandler struct {
 	to      slog.Handler
-	numbers bool        // for programs: a duration is a number with its unit in the name
-	levels  []attrLevel // of groups, the outermost first; nil: there is none, and nothing to add
-	batch   *logBatch   // to which the lines go; nil: each is written at once
+	numbers bool         // for programs: a duration is a number with its unit in the name
+	levels  []attrLevel  // of groups, the outermost first; nil: there is none, and nothing to add
+	batch   *logBatch    // to which the lines go; nil: each is written at once
+	recent  slog.Handler // see keepRecentLines; may be nil
 }
 
 // attrLevel is a group with what a logger adds to each line.
@@ -112,7 +123,13 @@ func (h *tidyHandler) Handle(ctx context.Context, r slog.Record) error {
 	line := slog.NewRecord(r.Time, r.Level, cli.Scrub(r.Message), r.PC)
 	line.AddAttrs(flat...)
 	err := h.to.Handle(ctx, line)
-	if mayWait := r.Message == "request" && r.Level <= slog.LevelInfo; h.batch != nil && !mayWait {
+	if r.Message == "request" && r.Level <= slog.LevelInfo {
+		return err
+	}
+	if h.recent != nil && r.Level >= slog.LevelInfo {
+		err = cmp.Or(err, h.recent.Handle(ctx, line))
+	}
+	if h.batch != nil {
 		err = cmp.Or(err, h.batch.flush())
 	}
 	return err

@@ -63,7 +63,7 @@ For a cluster:  keystone init      prepares this machine, and prints how other m
 	root.AddCommand(admin.Commands()...)
 	root.AddCommand(importCommand(), exportCommand())
 	root.AddCommand(backupCommand(), recoveryKitCommand(), restoreCommand(), upgradeCommand())
-	root.AddCommand(openapiCommand(), docsCommand(), benchCommand(), debugCommand(), hashCommand())
+	root.AddCommand(openapiCommand(), docsCommand(), benchCommand(), debugCommand(), supportBundleCommand(), hashCommand())
 	root.AddCommand(cli.EarlierName("sync", "import sync", syncCommand()), cli.EarlierName("verify", "import verify", verifyCommand()))
 	root.AddCommand(cli.EarlierName("migrate", "export schema", schemaCommand()))
 	groupCommands(root)

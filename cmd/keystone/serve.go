@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/ops/alerts"
 	"github.com/keystone-auth/keystone/internal/run/logqueue"
 )
 
@@ -53,6 +54,9 @@ To create the first administrator, run keystone admin create.`,
 			return err
 		}
 		c.Node.KitSettings = kitSettings(cmd.Flags(), c)
+		sources, _ := config.OpenSources(cmd.Flags(), os.Environ()) // c was loaded from them
+		c.Node.ShownSettings = shownSettings(sources)
+		c.Node.ExamineEvery = alerts.Every
 		return serve(cmd.Context(), c, queueStderr(cmd))
 	}
 	return cmd
@@ -63,6 +67,7 @@ func serve(ctx context.Context, c config.Config, queue *logqueue.Queue) error {
 	logs := cli.Filter(queue)
 	log := newLogger(logs, c).With("node", c.Node.Name)
 	defer flushLog(log)
+	c.Node.RecentLog = keepRecentLines(log).Lines
 	queue.Resumed = func(dropped uint64) {
 		log.Warn("some log lines were dropped", "lines", dropped, "detail", "The program that reads this node's log was too slow, or was not running.")
 	}

@@ -64,6 +64,8 @@ type API struct {
 
 	// Local is what only this node knows about its setup. Nil: nothing.
 	Local func() doctor.Local
+	// Attention returns the serious findings of all nodes.
+	Attention func(context.Context) api.Attention
 	// ProbeBackups says why the node could not write a scheduled backup. Nil: it makes none.
 	ProbeBackups func() error
 	Safekeeping  *Safekeeping // nil: no record is kept

@@ -15,12 +15,22 @@ func (a *API) doctorRoutes() []engine.Route {
 		findings, err := examiner.Examine(x.Caller.Permissions(), a.Cluster.Status(ctx), x.Now.Std())
 		return api.Checkup{Findings: findings, Node: a.Node, CheckedAt: x.Now.Std()}, err
 	}
+	attention := func(ctx context.Context, _ *engine.Exchange, _ engine.Nothing) (api.Attention, error) {
+		return a.Attention(ctx), nil
+	}
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/doctor", Handle: engine.Handle(checkup), Permission: iam.ScopeReadCluster, BeforeReady: true, Alone: true,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Check the cluster for problems and unfinished setup", ID: "doctor", Success: "The findings, each with a remedy.",
 				Text: "This call also works when the cluster has no leader. To see the names of users in the findings, you need `read:users`. To see the names of clients, you need `read:clients`.",
+			},
+		},
+		{
+			Method: "GET", Path: "/attention", Handle: engine.Handle(attention), Permission: iam.ScopeReadCluster, BeforeReady: true, Alone: true,
+			Doc: engine.Doc{
+				Tag: "Cluster", Summary: "List the serious findings of all nodes", ID: "listAlerts", Success: "Whether somebody must act, and why.",
+				Text: "The nodes check themselves every 30 seconds, so a finding can appear or disappear with a delay. This call also works when the cluster has no leader.",
 			},
 		},
 	}

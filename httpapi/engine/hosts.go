@@ -111,7 +111,7 @@ func validName(name []byte) bool {
 
 func isHealth(path string) bool {
 	switch strings.TrimSuffix(path, "/") {
-	case "/health", "/health/live", "/health/ready":
+	case "/health", "/health/live", "/health/ready", "/health/attention":
 		return true
 	}
 	return false

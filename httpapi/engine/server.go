@@ -53,6 +53,8 @@ type Config struct {
 	Leased func() (lease.Reading, bool)
 	// PendingSites returns the sites that have not yet applied the revocations after a log index. Nil: there are no sites.
 	PendingSites func(after uint64) *api.PendingSites
+	// Diagnostics collects the input of a support bundle from all nodes. Nil: there are no nodes.
+	Diagnostics func(context.Context) []byte
 	// Connections bounds those of the public API; see Bound.
 	Connections Connections
 	// BodyMemory is how many bytes of request bodies may lie in memory at once; 0: 64 MiB.
@@ -124,7 +126,7 @@ func New(c Config, routes []Route) *Server {
 	s.public = s.listener(s.letGo(secured(s.checkHost(s.shared(h)))))
 	s.short = s.shortRoutes(routes)
 	s.mutual = s.listener(s.letGo(secured(s.checkHost(s.shared(withCertificates(h))))))
-	forOperator := s.withProfiles(h)
+	forOperator := s.withDiagnostics(s.withProfiles(h))
 	s.operator = s.listener(s.letGo(func(ctx *fasthttp.RequestCtx) {
 		ctx.SetUserValue(operatorMark{}, true)
 		forOperator(ctx)

@@ -78,6 +78,8 @@ var rules = map[string]engine.Object{
 	"Provider.kind": providerKind, "ProviderRequest.kind": providerKind, "Provider.issuer": uri, "callback_url": {{"maxLength", 1000}},
 
 	"Finding.severity": {{"enum", []string{"critical", "warning", "next"}}},
+	"Alert.severity":   {{"enum", []string{"critical", "warning"}}},
+	"Attention.status": {{"enum", []string{"ok", "attention", "unknown"}}},
 
 	"Site.state": {{"enum", []string{api.SiteActive, api.SiteExpired, api.SiteUnconfirmed, api.SitePaused, api.SiteRetired}}}, "SiteEvent.break": {{"enum", []string{iam.BreakGap, iam.BreakFork}}},
 	"SiteStatus.state": {{"enum", []string{
@@ -232,6 +234,8 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 
 	"Finding.code": "node_down", "Finding.summary": "Nodes that do not answer: 1.", "Finding.remedy": "Start them, or remove them from the cluster.",
 	"Finding.command": "keystone cluster status", "Finding.subjects": []string{"node-3"}, "Finding.manual": "/docs/guide/run/recover.html",
+	"Alert.code": "node_down", "Alert.node": "node-3", "Alert.summary": `The node "node-3" does not answer.`, "Alert.remedy": "Start it, or remove it from the cluster.",
+	"Alert.manual": "/docs/guide/run/recover.html", "Alert.reported_by": []string{"node-1", "node-2"}, "Attention.status": "attention", "Node.down_since": leftOut{},
 
 	"SiteProfile.name": "ships", "SiteProfileSpec.name": "ships", "Site.profile": "ships", "SiteSpec.profile": "ships", "admin_groups": []string{"Officers"},
 	"SiteProfile.clients": []string{"billing"}, "SiteProfileSpec.clients": []string{"billing"}, "SiteSelection.clients": []string{"billing"},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 )
@@ -23,6 +24,8 @@ type API struct {
 	Impairment func() error
 	// OthersCanHash tells whether another node is in service and can check passwords. Nil: none can.
 	OthersCanHash func(context.Context) bool
+	// Attention returns the serious findings of all nodes.
+	Attention func(context.Context) api.Attention
 	// MetricsToken is what whoever reads the metrics must present; none: they are open.
 	MetricsToken secret.Text
 	Version      string
@@ -35,5 +38,5 @@ type API struct {
 
 // Routes returns the operations.
 func (a *API) Routes() []engine.Route {
-	return slices.Concat(a.healthRoutes(), a.metricsRoutes(), a.docsRoutes(), a.guideRoutes())
+	return slices.Concat(a.healthRoutes(), a.attentionRoutes(), a.metricsRoutes(), a.docsRoutes(), a.guideRoutes())
 }

@@ -131,6 +131,7 @@ var SettingsFields = Fields[Settings]{
 	{Go: "MTLSURL", Name: "KEYSTONE_MTLS_URL", Effect: Gives, Needs: movesCluster},
 	{Go: "AuditKeepDays", Name: "KEYSTONE_AUDIT_KEEP_DAYS", Effect: Gives, Needs: erasesAudit},
 	{Go: "AuditKeepCount", Name: "KEYSTONE_AUDIT_KEEP_COUNT", Effect: Gives, Needs: erasesAudit},
+	{Go: "IgnoredFindings", Name: "KEYSTONE_IGNORE_FINDINGS", Effect: Gives, Needs: erasesAudit}, // it keeps events out of the audit log
 	{Go: "SecondFactor", Name: "KEYSTONE_SECOND_FACTOR", Effect: Gives, Needs: OpensAccounts},
 	{Go: "SecondFactorFrom", Name: "KEYSTONE_SECOND_FACTOR_FROM", Effect: Gives, Needs: OpensAccounts},
 	{Go: "Mail", Name: "the mail server", Effect: Gives, Needs: OpensAccounts}, // it receives reset links

@@ -63,6 +63,9 @@ type Settings struct {
 	// ImportDefaultRole gives the DefaultRole to imported users who could not otherwise read and change their own profile.
 	ImportDefaultRole bool `cbor:"830,keyasint,omitempty"`
 
+	// IgnoredFindings are the codes of findings that raise no alert, with commas between them.
+	IgnoredFindings string `cbor:"1420,keyasint,omitempty"`
+
 	Posix PosixRange `cbor:"890,keyasint,omitzero"` // read it through PosixRange
 
 	Accounts AccountRules `cbor:"75,keyasint,omitzero"`

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/identity/mfa"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
+	"github.com/keystone-auth/keystone/internal/ops/alerts"
 	"github.com/keystone-auth/keystone/internal/ops/leader"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
@@ -72,7 +73,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	api := httpapi.Config{
 		Config: engine.Config{
 			State: replica, OAuth: tokens, Login: people, View: memory, Store: n.store, Audit: n.audit,
-			Cluster:        clusterView{Node: n.cluster, memory: memory, current: &n.current, duties: duties},
+			Cluster:        clusterView{Node: n.cluster, memory: memory, current: &n.current, duties: duties, absences: new(alerts.Absences)},
 			AllowedOrigins: c.AllowedOrigins, AllowedHosts: c.AllowedHosts, TrustedProxies: c.TrustedProxies,
 			Connections: c.Connections, BodyMemory: c.BodyMemory, Now: n.cluster.Now, Logger: c.Logger, Registry: n.registry(),
 			Leased: n.cluster.Leased, PendingSites: n.center.Pending,
@@ -92,5 +93,6 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	n.offerSecretUses()
 	n.leadKeyReplacement(api, samlKeys)
 	n.connectCompaction()
+	n.connectSelfCheck(&api)
 	return httpapi.New(api)
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/ops/certs"
 	"github.com/keystone-auth/keystone/internal/ops/leader"
+	"github.com/keystone-auth/keystone/internal/ops/support"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
@@ -108,6 +109,8 @@ type Config struct {
 	MinFree uint64
 	// ScrubEvery is the pause between two checks of all data on disk; 0: it grows with the data.
 	ScrubEvery time.Duration
+	// ExamineEvery is the pause between two looks for serious findings; 0: only on request, and without events.
+	ExamineEvery time.Duration
 	// CompactEveryDays is how often deleted data is erased from the files; 0: only on request.
 	CompactEveryDays int
 	// StaleReads is how late an answer may be when nobody can be asked; 0: there is none then.
@@ -142,6 +145,9 @@ type Config struct {
 	Logger  *slog.Logger
 	// DroppedLogLines returns how many lines Logger has lost. It may be nil.
 	DroppedLogLines func() uint64
+	// RecentLog and ShownSettings are for support bundles. Both may be nil.
+	RecentLog     func() []string
+	ShownSettings []support.Setting
 	// Fatal is told why the node cannot go on, and ends the process.
 	Fatal func(error)
 }
@@ -194,6 +200,9 @@ type Node struct {
 	uses       func()                        // ends the recording of clients' uses and waits for it
 
 	endSecretChange func() // nil: the node started without one
+
+	selfCheck    *selfCheck
+	endSelfCheck func()
 
 	endApply    func()      // ends applyAtStart
 	applyFailed atomic.Bool // its last attempt did
@@ -259,6 +268,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	n.keepCertificate()
 	n.startProtocols()
+	n.endSelfCheck = n.selfCheck.start(ctx)
 	n.serveListeners()
 	return nil
 }

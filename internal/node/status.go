@@ -7,6 +7,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/ops/alerts"
 	"github.com/keystone-auth/keystone/internal/ops/leader"
 	"github.com/keystone-auth/keystone/internal/state/view"
 )
@@ -17,6 +18,8 @@ type clusterView struct {
 	memory  *view.View
 	current *atomic.Bool // see engine.Cluster
 	duties  *leader.Jobs
+
+	absences *alerts.Absences
 }
 
 var _ engine.ClockChecker = clusterView{}
@@ -46,6 +49,9 @@ func (c clusterView) Current() bool { return c.current.Load() }
 
 func (c clusterView) Status(ctx context.Context) api.Cluster {
 	status := statusOf(c.Node.Status(ctx))
+	if ctx.Err() == nil { // or the other nodes had no chance to answer
+		c.absences.Note(status.Nodes, c.duties.Store, c.Now())
+	}
 	status.Stale, status.ReadOnly = !c.HasLease(), c.ReadOnly()
 	status.SecretSettled = c.duties.SecretSettled()
 	status.UnconfirmedDate = unconfirmedDate(c.duties.Store, c.Now())

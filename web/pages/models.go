@@ -203,6 +203,8 @@ type Account struct {
 
 	Identities Identities
 	Console    string // address of the administration console; "" for those who may not use it
+	// NeedsAttention tells an administrator that the cluster has a serious finding.
+	NeedsAttention bool
 
 	Changed Change // what the person just did; "" = nothing
 	Faults  []Fault

@@ -173,7 +173,7 @@ type texts struct {
 	}
 	Overview struct {
 		NoFactor, AddFactor, FactorFrom, SetUpFactor, SignInFactorFrom, ForgotWithoutMail, Passphrase, Join string
-		LastSignIn, LastSignInFrom, NoFailures, Failures, FailuresAtLeast                                   string
+		LastSignIn, LastSignInFrom, NoFailures, Failures, FailuresAtLeast, Attention                        string
 	}
 	Holder struct {
 		PasswordOptional, PasswordNeeded string

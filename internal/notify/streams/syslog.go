@@ -28,6 +28,8 @@ const (
 	refusalWait = 100 * time.Millisecond
 
 	facilityAuthPriv = 10
+	severityCritical = 2
+	severityWarning  = 4
 	severityNotice   = 5
 	severityInfo     = 6
 )
@@ -114,7 +116,12 @@ func (s *Service) publicHost() string {
 func syslogMessage(host string, e *api.AuditEvent) ([]byte, error) {
 	body, err := json.Marshal(e)
 	severity := severityInfo
-	if e.Result == iam.AuditRefused {
+	switch {
+	case e.Type == iam.EventFindingBegan && e.Reason == api.SeverityCritical:
+		severity = severityCritical
+	case e.Type == iam.EventFindingBegan:
+		severity = severityWarning
+	case e.Result == iam.AuditRefused:
 		severity = severityNotice
 	}
 	return fmt.Appendf(nil, "<%d>1 %s %s keystone - %s - %s", facilityAuthPriv*8+severity, e.Time.UTC().Format("2006-01-02T15:04:05.000000Z"),

@@ -55,6 +55,7 @@ func (s *Site) account(ctx context.Context, q *Request, b *iam.Browser, faults [
 	}
 	if s.SignIn.OAuth.Administers(b.UserID) {
 		page.Console = PathConsole
+		page.NeedsAttention = s.NeedsAttention != nil && s.NeedsAttention()
 	}
 	open, err := s.SignIn.Browsers(b.UserID)
 	if err != nil {

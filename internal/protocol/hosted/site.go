@@ -29,6 +29,8 @@ type Site struct {
 	Languages *pages.Languages
 	Now       func() iam.Time
 	Log       *slog.Logger
+	// NeedsAttention tells whether the cluster has a serious finding. It may be nil.
+	NeedsAttention func() bool
 
 	faults faults
 }

@@ -8,6 +8,7 @@ import { useLive } from "./api/live";
 import { useMay } from "./api/may";
 import { grants, session } from "./api/session";
 import { AreaNavigation, Sidebar, useSitesPlaced } from "./navigation";
+import { Attention } from "./overview/attention";
 import { Person } from "./person";
 import { Palette } from "./search/palette";
 import { type Screen, screens } from "./screens";
@@ -82,6 +83,7 @@ function Shell({ permitted }: { permitted: Screen[] }) {
 			<Sidebar screens={screens} open={menu} close={() => setMenu(false)} />
 			<main id="main" ref={main} tabIndex={-1}>
 				<Majority />
+				{may("read:cluster") && <Attention />}
 				<AreaNavigation screens={screens} />
 				<Switch>
 					{screens.map(({ path, component }) => (

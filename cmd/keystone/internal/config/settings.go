@@ -242,6 +242,7 @@ var Settings = []Setting{
 	languages(),
 	shared("KEYSTONE_AUDIT_KEEP_DAYS"),
 	shared("KEYSTONE_AUDIT_KEEP_COUNT"),
+	shared("KEYSTONE_IGNORE_FINDINGS"),
 	{
 		Env: "KEYSTONE_ARGON2_MEMORY_KIB", Std: "65536", Doc: "memory for one Argon2id password hash, in KiB",
 		Want: "a number of KiB from 8 to 1048576, such as 65536",

@@ -71,6 +71,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["Version", node.version],
 						["Upgrade held at", !!node.hold_commands && `command version ${node.hold_commands}`],
 						["Started", node.started_at && <Time key="started" at={node.started_at} />],
+						["No answer since", node.down_since && exactly(node.down_since)],
 						["Up to date", node.state === "alive" && (node.has_lease ? "Yes" : "Not confirmed. Until the leader confirms that this node is up to date, the node may refuse requests, such as token checks")],
 						["Clock", clockOf(node, cluster)],
 						["Free disk", node.disk_free_bytes > 0 && bytes(node.disk_free_bytes)],
