@@ -28,6 +28,14 @@ func (m *members) committedServers() []raft.Server {
 	return nil
 }
 
+// provesRemoval tells whether this node's log shows that a node is out of the cluster for good. The memberships in the old entries
+// that a new node replays prove nothing.
+func (s *self) provesRemoval(nodeID string) bool {
+	latest := s.members.servers()
+	listed := slices.ContainsFunc(latest, func(m raft.Server) bool { return string(m.ID) == nodeID })
+	return !listed && !s.dir.now().Replaying && slices.Equal(latest, s.members.committedServers())
+}
+
 // lockMembership takes a.mu and waits until the latest membership is committed. Otherwise a repeated request would find its own
 // uncommitted change, and report it as done.
 func (a *admission) lockMembership(ctx context.Context) error {

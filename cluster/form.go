@@ -52,6 +52,8 @@ type introduction struct {
 	Replaces   string     `cbor:"810,keyasint,omitempty"` // see location
 	Recoveries recoveries `cbor:"811,keyasint,omitempty"`
 	RestoredAt uint64     `cbor:"812,keyasint,omitempty"` // the first log index after the cluster's last restore
+	// Unproven says that the caller is no Member, but may turn out to be one. See provesRemoval.
+	Unproven bool `cbor:"813,keyasint,omitempty"`
 }
 
 // self is what a node knows about itself while it looks for its cluster.
@@ -96,6 +98,7 @@ func (s *self) introduce(_ context.Context, from caller, g greeting) (introducti
 		i.Replaces, i.Recoveries = p.Replaces, p.Recoveries
 		if !i.Member {
 			i.RestoredAt = s.restoredAt()
+			i.Unproven = !s.provesRemoval(from.nodeID)
 		}
 		for _, m := range s.members.servers() {
 			i.Members = append(i.Members, server{ID: string(m.ID), Address: string(m.Address)})

@@ -97,7 +97,7 @@ func (n *Node) stranger(address string, err error) error {
 		return nil
 	}
 	if other.replaces {
-		return fmt.Errorf("%w. The recovered cluster has the id %s and answers at %s. Move the data folder %s aside, then start this node on an empty folder with --join %s", errReplaced, other.theirs, address, n.config.DataDir, address)
+		return fmt.Errorf("%w. The recovered cluster has the id %s and answers at %s. %s", errReplaced, other.theirs, address, n.self.dir.adviceWhenReplaced())
 	}
 	return fmt.Errorf("the data in %s belongs to cluster %s, but the node at %s belongs to cluster %s, so nothing was changed. Check the data folder and the addresses of the other nodes",
 		n.config.DataDir, n.self.identity.cluster(), address, other.theirs)
@@ -126,7 +126,7 @@ func (n *Node) watch(ctx context.Context) {
 		case outSince.IsZero():
 			outSince = time.Now()
 		case time.Since(outSince) > removedFor:
-			n.fail(fmt.Errorf("this node (%q) was removed from the cluster. To add the node again, empty its data folder %s and restart the node", n.config.Name, n.config.DataDir))
+			n.fail(fmt.Errorf("this node (%q) was removed from the cluster. To add the node again, move the contents of its data folder %s aside, and restart the node", n.config.Name, n.config.DataDir))
 			return
 		}
 		waitFor(ctx, pause)
@@ -157,10 +157,10 @@ func (n *Node) location(ctx context.Context) (out bool, err error) {
 		// This node was admitted but has no log yet, or the leader that admitted it lost the leadership just then.
 		_, _ = n.bootstrapper.askToJoin(ctx)
 		return false, nil
-	case !member && n.self.dir.now().Replaying: // the memberships in old entries don't have this node yet
-		return n.leftOut(ctx)
-	case !member:
+	case n.self.provesRemoval(n.self.nodeID):
 		return true, nil
+	case !member: // an election may undo the removal, and only the others learn of its commit
+		return n.leftOut(ctx)
 	case moved && n.members.leads():
 		_ = n.settleOwnAddress(ctx) // tried again soon
 		return false, nil
@@ -195,7 +195,7 @@ func (n *Node) leftOut(ctx context.Context) (out bool, err error) {
 			if intro.Member {
 				return false, nil
 			}
-			out = true
+			out = out || !intro.Unproven
 		}
 	}
 	return out, nil

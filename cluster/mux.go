@@ -103,7 +103,7 @@ func (m *mux) receive(raw net.Conn, leaveLobby func()) {
 	leaveLobby()
 	if err != nil {
 		host, _, _ := net.SplitHostPort(raw.RemoteAddr().String())
-		m.noteSuccessor(net.JoinHostPort(host, "PORT"), err) // the source port is not its cluster port
+		m.noteSuccessor(host, err) // the source port is not its cluster port
 		m.logger.Debug("refused a connection to the cluster port", "from", raw.RemoteAddr(), "error", err)
 		_ = raw.Close()
 		return

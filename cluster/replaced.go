@@ -32,7 +32,13 @@ func (d *dataDir) checkNotReplaced() error {
 	if nodeID != d.now().NodeID {
 		return nil
 	}
-	return fmt.Errorf("%s. If that cluster was only a test, stop it for good and delete the file %s instead", reason, d.replacedFile())
+	return errors.New(reason)
+}
+
+// adviceWhenReplaced begins with the way back, because joining a practice copy would lose the real data.
+func (d *dataDir) adviceWhenReplaced() string {
+	return fmt.Sprintf("This node's data is unchanged. If that cluster is only a practice copy, switch it off for good, delete the file %s, and start this node. "+
+		"Otherwise move the contents of %s aside, and start this node with that cluster's address in keystone_join or --join", d.replacedFile(), d.path)
 }
 
 func (n *Node) rememberIfReplaced(reason error) {
@@ -85,8 +91,7 @@ func (n *Node) checkSuccessor(a greeted) error {
 	if applied := n.Applied(); a.err != nil || !atMember || applied == 0 || a.intro.RestoredAt <= applied {
 		return nil
 	}
-	return fmt.Errorf("%w. It was restored from a backup, and answers at %s. Move the data folder %s aside, then start this node on an empty folder with --join %[2]s",
-		errReplaced, a.address, n.config.DataDir)
+	return fmt.Errorf("%w. It was restored from a backup, and answers at %s. %s", errReplaced, a.address, n.self.dir.adviceWhenReplaced())
 }
 
 // restoredAt is the first log index after the last restore, or 0.
