@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
+	"sync"
 
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 )
@@ -16,25 +18,49 @@ var ErrNoAnswer = errors.New("no node answered at this address")
 // is no node. There are none before it has a cluster. The error is [ErrNoAnswer], or why that node is not one of
 // this secret's cluster.
 func Probe(ctx context.Context, address string, s secret.ClusterSecret, previous ...secret.ClusterSecret) ([]Peer, error) {
-	id, err := newIdentity(newNodeID("probe"), "", "", s, previous, &members{})
+	intro, err := askAsOutsider(ctx, address, s, previous)
 	if err != nil {
 		return nil, err
-	}
-	m := newDialer(id, dialTCP, slog.New(slog.DiscardHandler))
-	defer m.close()
-	c := newRPCClient(m)
-	defer c.forget(nil)
-	var intro introduction
-	err = c.call(ctx, target{address: address}, "/hello", greeting{}, &intro)
-	switch {
-	case errors.Is(err, errForeignSecret):
-		return nil, errForeignSecret
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	}
 	var all []Peer
 	for _, m := range intro.Members {
 		all = append(all, Peer{Name: nameOf(m.ID), Address: m.Address})
 	}
 	return all, nil
+}
+
+// FindRunning returns the nodes of a cluster that answer at the addresses of these members. Asking has no effect on them.
+func FindRunning(ctx context.Context, clusterID string, members []Member, s secret.ClusterSecret, previous ...secret.ClusterSecret) []Peer {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	running := make([]Peer, len(members))
+	var asking sync.WaitGroup
+	for i, m := range members {
+		asking.Go(func() {
+			if intro, err := askAsOutsider(ctx, m.Address, s, previous); err == nil && intro.ClusterID == clusterID {
+				running[i] = Peer{Name: intro.Name, Address: m.Address}
+			}
+		})
+	}
+	asking.Wait()
+	return slices.DeleteFunc(running, func(p Peer) bool { return p.Name == "" })
+}
+
+func askAsOutsider(ctx context.Context, address string, s secret.ClusterSecret, previous []secret.ClusterSecret) (intro introduction, err error) {
+	id, err := newIdentity(newNodeID("probe"), "", "", s, previous, &members{})
+	if err != nil {
+		return intro, err
+	}
+	m := newDialer(id, dialTCP, slog.New(slog.DiscardHandler))
+	defer m.close()
+	c := newRPCClient(m)
+	defer c.forget(nil)
+	err = c.call(ctx, target{address: address}, "/hello", greeting{}, &intro)
+	switch {
+	case errors.Is(err, errForeignSecret):
+		return intro, errForeignSecret
+	case err != nil:
+		return intro, fmt.Errorf("%w: %w", ErrNoAnswer, err)
+	}
+	return intro, nil
 }

@@ -73,6 +73,7 @@ The cluster gets a new ID. The old data is kept in a subfolder of the data folde
 		if err != nil {
 			return err
 		}
+		salvage.Approve = checkOldNodes(cmd)
 		out, kept, err := node.RecoverWith(c.Node, salvage)
 		if err != nil {
 			return err

@@ -40,6 +40,7 @@ reason, all tokens, sessions and emailed links stop working, and the signing key
 HS256, if you use one, is not replaced. API keys are suspended until you resume them. The command lists everything that
 was revoked or suspended. The cluster gets a new ID. The other nodes of the old cluster stop when they have contact
 with the recovered cluster, and don't start again with their old data. So practice only on a machine that can't reach them.
+Old nodes that have had no such contact can still form a majority, so move their data aside before you reconnect them.
 
 Timestamps in the future are reset to this machine's current time, so check this machine's clock first.
 
@@ -58,7 +59,8 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 		if inspect {
 			return ""
 		}
-		return "the other nodes will be removed from the cluster, and everybody will have to sign in again. To look at this node first without changing anything, use --inspect"
+		return "the other nodes will be removed from the cluster, and everybody will have to sign in again. " +
+			"Even a practice run on a copy stops the real nodes if it can reach them. To look at this node first without changing anything, use --inspect"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := config.OfNode(cmd.Flags())
@@ -77,6 +79,7 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 			return printStanding(cmd, s)
 		}
 		salvage.ResetFutureDates = resetDates
+		salvage.Approve = checkOldNodes(cmd)
 		out, kept, err := node.RecoverWith(c.Node, salvage)
 		if err != nil {
 			return err
@@ -148,6 +151,9 @@ func printRecovered(cmd *cobra.Command, out backup.Recovered, kept string) error
 	if asJSON, _ := cmd.Flags().GetBool("json"); err == nil && !asJSON {
 		printConsequences(cmd, out.Consequences)
 		fmt.Fprintln(w, "All earlier tokens and sessions are invalid. Start this node. Then start each of the other nodes with an empty data folder and --join.")
+		if len(out.Dropped) > 0 {
+			fmt.Fprintln(w, oldNodesLimit)
+		}
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/cluster"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -28,6 +29,8 @@ type Salvage struct {
 	SkipMissing bool
 	// ClockOnly and ResetFutureDates are as in backup.Recovery.
 	ClockOnly, ResetFutureDates bool
+	// Approve is asked before the recovered data replaces the old data. It gets the cluster secrets, the current one first. It may be nil.
+	Approve func(old backup.Standing, secrets []secret.ClusterSecret) error
 }
 
 // BackupFile is a backup, and what opens it.
@@ -87,6 +90,11 @@ func RecoverWith(c Config, with Salvage) (out backup.Recovered, kept string, err
 	out, err = r.Run()
 	if err = errors.Join(err, data.Close()); err != nil {
 		return out, "", err
+	}
+	if with.Approve != nil {
+		if err := with.Approve(out.Standing, append([]secret.ClusterSecret{r.Secret}, r.Previous...)); err != nil {
+			return out, "", err
+		}
 	}
 	kept, err = f.exchange(scratch)
 	return out, kept, err
