@@ -100,13 +100,20 @@ func (x *exchange) step(cmd *cobra.Command) error {
 		if err != nil {
 			return fmt.Errorf("can't get the status from the node: %w", err)
 		}
+		event := node.EventSecretStarted
 		switch {
 		case x.drop:
-			return x.finish(cmd, status, held)
+			event = node.EventSecretReplaced
+			err = x.finish(cmd, status, held)
 		case x.makeUsed:
 			return x.use(cmd, status, held)
+		default:
+			err = x.begin(cmd, status, held)
 		}
-		return x.begin(cmd, status, held)
+		if err != nil {
+			return err
+		}
+		return node.NoteSecretEvent(folder, event)
 	})
 }
 

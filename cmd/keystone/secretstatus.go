@@ -114,7 +114,8 @@ func replacementAdvice(cmd *cobra.Command, status api.Cluster) string {
 		return fmt.Sprintf(`These nodes have not loaded the new secret: %s. Run the line that "keystone secret replace" prints here on their machines, and restart them.`,
 			strings.Join(lacking, ", "))
 	}
-	return "All nodes have the new secret, and finish the change by themselves. If that needs more than a minute, check their logs."
+	return "All nodes have the new secret, and finish the change by themselves. If that needs more than a minute, " +
+		"run this command on the other machines, because one of them may have canceled. Also check the nodes' logs."
 }
 
 // awaitSecretChange returns when all nodes accept one secret only, and no data needs another one.

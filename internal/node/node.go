@@ -199,7 +199,7 @@ type Node struct {
 	endBackup  func()                        // ends the scheduled backups
 	uses       func()                        // ends the recording of clients' uses and waits for it
 
-	endSecretChange func() // nil: the node started without one
+	endSecretChange func()
 
 	selfCheck    *selfCheck
 	endSelfCheck func()

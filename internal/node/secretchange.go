@@ -51,6 +51,13 @@ type secretChanger struct {
 
 func (n *Node) followSecretChange(ctx context.Context, settled func() bool) {
 	cluster.Offer(n.cluster, secretPlanPath, n.secretPlanHere)
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var running sync.WaitGroup
+	n.endSecretChange = func() {
+		cancel()
+		running.Wait()
+	}
+	running.Go(func() { n.auditSecretEvents(ctx) })
 	change, found, _ := ReadSecretChange(n.folder.path) // start has reported an error
 	if !found {
 		return
@@ -65,13 +72,7 @@ func (n *Node) followSecretChange(ctx context.Context, settled func() bool) {
 		return
 	}
 	c := &secretChanger{Node: n, target: held[0], outgoing: held[1], settled: settled}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var running sync.WaitGroup
 	running.Go(func() { c.run(ctx) })
-	n.endSecretChange = func() {
-		cancel()
-		running.Wait()
-	}
 }
 
 func (c *secretChanger) run(ctx context.Context) {
@@ -156,6 +157,9 @@ func (c *secretChanger) dropOutgoing(ctx context.Context) error {
 			c.config.Logger.Info("the cluster secret was replaced", "detail", "Create a new recovery kit with \"keystone recovery-kit create FILE\".")
 		}
 		defer c.wakeBackups()
-		return c.useSecrets([]secret.ClusterSecret{c.target})
+		if err := c.useSecrets([]secret.ClusterSecret{c.target}); err != nil || change.Canceled {
+			return err
+		}
+		return NoteSecretEvent(c.folder.path, EventSecretReplaced)
 	})
 }

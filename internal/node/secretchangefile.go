@@ -132,6 +132,9 @@ func BeginSecretChange(folder, secretFile string, old, fresh secret.ClusterSecre
 		if err := writeSecretFile(secretFile, old); err != nil { // a file that can't be written must not leave half a change behind
 			return err
 		}
+		if err := NoteSecretEvent(folder, EventSecretStarted); err != nil {
+			return err
+		}
 		if err := newSecretChange(old, fresh).write(folder); err != nil {
 			return err
 		}
@@ -157,6 +160,9 @@ func CancelSecretChange(folder, secretFile string, held []secret.ClusterSecret, 
 			return errors.New("the cluster secret is not being replaced on this machine, so there is nothing to cancel")
 		case change.Switched && !change.Canceled:
 			return ErrSecretInUse
+		}
+		if err := NoteSecretEvent(folder, EventSecretCanceled); err != nil {
+			return err
 		}
 		if err := writeSecretFile(secretFile, held[0]); err != nil {
 			return err

@@ -1,7 +1,9 @@
 package procedures
 
 import (
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 )
 
@@ -15,6 +17,7 @@ func TestOldLogEntriesAfterNewSecret(t *testing.T) {
 	m := s.machines[0]
 	old := m.read("cluster-secret")
 	s.replaceSecret("keystone secret replace")
+	m.awaitAudit("cluster.secret_replaced", 1)
 	cutPower(m)
 
 	m.run("keystone secret save new-secret --from cluster-secret")
@@ -61,6 +64,47 @@ func TestCancelNewSecret(t *testing.T) {
 	if a.read("cluster-secret") != old || b.read("cluster-secret") != old {
 		t.Error("the old secret is not back")
 	}
+	s.checkPeople(a, b)
+	a.awaitAudit("cluster.secret_change_started", 3)
+	a.awaitAudit("cluster.secret_change_canceled", 3)
+	a.awaitAudit("cluster.secret_replaced", 0)
+}
+
+func (m *machine) awaitAudit(event string, want int) {
+	m.t.Helper()
+	poll(m.t, "the audit log is wrong", func() error {
+		if got := strings.Count(m.run("keystone audit list --type "+event), event); got != want {
+			return fmt.Errorf("it has %s %d times, want %d", event, got, want)
+		}
+		return nil
+	})
+}
+
+func TestPracticeRecoveryLosesNothing(t *testing.T) {
+	const recovery = "keystone cluster recover --yes"
+	s := startSite(t, 2)
+	a, b := s.machines[0], s.machines[1]
+	spare := s.newMachine()
+	cutPower(a)
+	check(t, os.Remove(a.path("keystone-data/keystone.sock")))
+	check(t, os.CopyFS(spare.path("keystone-data"), os.DirFS(a.path("keystone-data"))))
+	spare.env = []string{"KEYSTONE_SECRET_FILE=" + a.path("cluster-secret"), "KEYSTONE_CLUSTER=" + spare.address, "KEYSTONE_HTTP=" + spare.http}
+	a.start()
+	a.awaitReady()
+	spare.refuses(recovery, "this data folder is a copy")
+	s.changePeople()
+
+	cutPower(a) // now the copy looks like a survivor
+	out := spare.run(recovery)
+	if !strings.Contains(out, "may have newer data: "+b.name) || !strings.Contains(out, "can still form a majority") {
+		t.Errorf("a warning is missing:\n%s", out)
+	}
+	spare.startLine = printed(t, out, "serve")
+	spare.start()
+	b.awaitRefusal("only a practice copy")
+	destroy(spare)
+	check(t, os.Remove(b.path("keystone-data/replaced")))
+	s.boot()
 	s.checkPeople(a, b)
 }
 
