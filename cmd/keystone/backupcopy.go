@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/disk/volume"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 )
@@ -100,7 +103,7 @@ func copyNewestBackup(cmd *cobra.Command, folder string) (out copiedBackup, err 
 	})
 	out.fresh = err == nil
 	if !out.fresh {
-		if from, out.Meta = newestDailyBackup(cmd, key); from == "" {
+		if from, out.Meta = newestDailyBackup(cmd, secrets[0], scratch); from == "" {
 			return out, err
 		}
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: using the newest daily backup, because no new one can be made: %v\n", err)
@@ -115,17 +118,20 @@ func copyNewestBackup(cmd *cobra.Command, folder string) (out copiedBackup, err 
 	return out, err
 }
 
-// newestDailyBackup returns the file with the most recent data that a key opens, and what its name tells. The path is empty if there is none.
-func newestDailyBackup(cmd *cobra.Command, key backup.Keys) (path string, meta backup.Meta) {
+// newestDailyBackup returns the file with the most recent data that restores with a secret. The path is empty if there is none.
+func newestDailyBackup(cmd *cobra.Command, s secret.ClusterSecret, scratch string) (path string, meta backup.Meta) {
 	folder := dailyBackupFolder(cmd)
 	all, _ := backup.List(folder) // a folder that cannot be read has none to offer
+	slices.SortStableFunc(all, func(a, b backup.Kept) int { return cmp.Compare(b.Index, a.Index) })
 	for _, f := range all {
-		if file := filepath.Join(folder, f.Name); f.Index > meta.Index && key.Opens(file) {
-			path = file
-			meta = backup.Meta{Created: f.Created, Index: f.Index, ClusterID: f.ClusterID}
+		path = filepath.Join(folder, f.Name)
+		report, err := backup.VerifyRestores(path, backup.ClusterKey(s), scratch, s)
+		if err == nil {
+			return path, report.Meta
 		}
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped the daily backup of %s: %v\n", f.Created.Format(time.RFC3339), err)
 	}
-	return path, meta
+	return "", meta
 }
 
 // dailyBackupFolder is the one in the configuration of the node on this machine, or "".

@@ -19,7 +19,8 @@ type keyFlags struct {
 	passphraseFile             string
 	kitFile, kitPassphraseFile string
 
-	kit *backup.Kit // once keys has opened it
+	kit   *backup.Kit // once keys has opened it
+	piped string      // the kit's passphrase if it came from standard input, which can be read only once
 }
 
 func (k *keyFlags) add(cmd *cobra.Command) {
@@ -31,6 +32,9 @@ func (k *keyFlags) add(cmd *cobra.Command) {
 
 // keys finds what opens the file. A passphrase is asked for only where it needs one.
 func (k *keyFlags) keys(cmd *cobra.Command, file string) (keys backup.Keys, err error) {
+	if checkIsFolder(file) == nil {
+		return keys, fmt.Errorf("%s is a folder: name one backup in it. To see them, newest first, run keystone backup list %s", file, word(file))
+	}
 	need, err := backup.NeedOf(file)
 	if err != nil {
 		return keys, fmt.Errorf("the backup %s is not usable: %w", file, err)
@@ -39,6 +43,9 @@ func (k *keyFlags) keys(cmd *cobra.Command, file string) (keys backup.Keys, err 
 		return keys, err
 	}
 	if need == backup.NeedPassphrase {
+		if k.passphraseFile == "-" && k.piped != "" {
+			return backup.FromPassphrase(k.piped)
+		}
 		passphrase, err := cli.PassphraseFrom(cmd, k.passphraseFile, false)
 		if err != nil {
 			return keys, err
@@ -76,7 +83,12 @@ func (k *keyFlags) openKit(cmd *cobra.Command) (err error) {
 		return nil
 	}
 	k.kit, err = backup.OpenKit(k.kitFile, func() (string, error) {
-		return cli.KitPassphraseFrom(cmd, cmp.Or(k.kitPassphraseFile, k.passphraseFile), false)
+		file := cmp.Or(k.kitPassphraseFile, k.passphraseFile)
+		passphrase, err := cli.KitPassphraseFrom(cmd, file, false)
+		if file == "-" {
+			k.piped = passphrase
+		}
+		return passphrase, err
 	})
 	if err != nil {
 		return fmt.Errorf("the recovery kit %s is not usable: %w", k.kitFile, err)

@@ -29,7 +29,7 @@ const (
 var (
 	machineSettings = strings.Fields(`KEYSTONE_CONFIG KEYSTONE_NAME KEYSTONE_DATA HOST PORT KEYSTONE_ADVERTISE KEYSTONE_INITIAL KEYSTONE_JOIN
 		KEYSTONE_NON_VOTER KEYSTONE_SECRET KEYSTONE_SECRET_PREVIOUS KEYSTONE_HOLD_COMMAND_VERSION KEYSTONE_MEMORY_MIB KEYSTONE_NODES_ON_MACHINE
-		KEYSTONE_HASH_WORKERS KEYSTONE_DAILY_BACKUP_DIR KEYSTONE_APPLY KEYSTONE_APPLY_PRUNE KEYSTONE_LANGUAGES LOG_FORMAT LOG_LEVEL DEBUG DATABASE_URL`)
+		KEYSTONE_HASH_WORKERS KEYSTONE_DAILY_BACKUP_DIR LOG_FORMAT LOG_LEVEL DEBUG DATABASE_URL`)
 	fileSettings    = strings.Fields("KEYSTONE_TLS_CERT KEYSTONE_TLS_KEY KEYSTONE_ACME_CA KEYSTONE_MTLS_CA KEYSTONE_OUTBOUND_CA")
 	addressSettings = strings.Fields("KEYSTONE_CLUSTER KEYSTONE_HTTP KEYSTONE_ACME_HTTP KEYSTONE_MTLS_HTTP KEYSTONE_LDAP KEYSTONE_LDAPS KEYSTONE_RADIUS KEYSTONE_RADSEC")
 )
@@ -47,7 +47,7 @@ func kitSettings(flags *pflag.FlagSet, c config.Config) func() (map[string]strin
 		case s.Secret:
 			values[s.Env] = absoluteOrEmpty(from.SecretPath(s))
 			fmt.Fprintf(secrets, "%q", v.Text)
-		case slices.Contains(fileSettings, s.Env):
+		case slices.Contains(fileSettings, s.Env) || s.Env == applySetting || s.Env == languagesSetting:
 			values[s.Env] = absoluteOrEmpty(v.Text)
 		default:
 			values[s.Env] = v.Text
@@ -73,6 +73,7 @@ func kitSettings(flags *pflag.FlagSet, c config.Config) func() (map[string]strin
 			content, _ := os.ReadFile(current[name]) // a file that is gone changes the digest too
 			digest.Write(content)
 		}
+		digestKitFolders(digest, current)
 		return current, hex.EncodeToString(digest.Sum(nil))
 	}
 }
@@ -108,5 +109,6 @@ func readKitFiles(cmd *cobra.Command, settings map[string]string) (map[string][]
 		}
 		files[s.Env] = content
 	}
+	readKitFolders(cmd, settings, files)
 	return files, nil
 }

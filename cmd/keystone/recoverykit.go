@@ -41,7 +41,7 @@ func recoveryKitCreateCommand() *cobra.Command {
 		Use:   "create FILE",
 		Short: "Save the cluster secret, the backup key and the network settings in one encrypted file",
 		Long: `Saves everything that "keystone restore --kit" needs apart from the backup: the cluster secret, the backup key, and this
-node's settings with their certificates. The file is encrypted with a passphrase, in the age file format. Keep the file
+node's settings with the files that they name. The file is encrypted with a passphrase, in the age file format. Keep the file
 away from the machines, and the passphrase away from the file. Anybody who has both can take over the cluster.
 
 Run the command on the machine of a running node. It is recorded in the audit log. "keystone doctor" tells you when you
@@ -58,8 +58,14 @@ need a new kit.`,
 		if err := k.create(cmd, args[0]); err != nil {
 			return fmt.Errorf("no recovery kit was created: %w", err)
 		}
+		stick := word(filepath.Dir(args[0]))
+		if !isExternal(cmd, filepath.Dir(args[0])) {
+			stick = "FOLDER"
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is on this machine's own disk, so the kit would be lost with the machine. "+
+				"Check that the stick is mounted, or move the file elsewhere now. keystone doctor will not remind you.\n", args[0])
+		}
 		fmt.Fprintf(cmd.OutOrStdout(), "Saved the recovery kit in %s. Keep it away from these machines, and keep its passphrase in another place.\n"+
-			"A restore also needs a backup. Copy one now, and then regularly:\n\n  keystone backup copy %s%s\n", args[0], word(filepath.Dir(args[0])), repeatedNodeFlags(cmd))
+			"A restore also needs a backup. Copy one now, and then regularly:\n\n  keystone backup copy %s%s\n", args[0], stick, repeatedNodeFlags(cmd))
 		return nil
 	}
 	return cmd
@@ -76,6 +82,9 @@ func repeatedNodeFlags(cmd *cobra.Command) (flags string) {
 }
 
 func (k *newKit) create(cmd *cobra.Command, path string) error {
+	if checkIsFolder(path) == nil {
+		return fmt.Errorf("%s is a folder: add a name for the kit, as in %s", path, filepath.Join(path, "keystone.kit"))
+	}
 	if _, err := os.Lstat(path); err == nil && !k.force {
 		return fmt.Errorf("%s already exists, and earlier backups may need it: choose another name, or replace it with --force", path)
 	}

@@ -34,6 +34,8 @@ type kitRestore struct {
 	settings map[string]string // that firstSteps has no field for
 	files    []plannedFile     // the configuration comes last
 	carried  []string          // keys in the configuration that a join line does not pass on
+
+	unapplied string // the restored file of KEYSTONE_APPLY
 }
 
 type plannedFile struct {
@@ -86,15 +88,26 @@ func withNewFiles(files []plannedFile, use func() error) (err error) {
 		if kept, err := os.ReadFile(f.path); err == nil && string(kept) == f.text { // from an attempt that was killed
 			continue
 		}
-		if folder := filepath.Dir(f.path); os.Mkdir(folder, 0o755) == nil { //nolint:gosec // the service reads it as another user
-			created = append(created, folder)
-		}
+		created = append(created, createFolders(filepath.Dir(f.path))...)
 		if err := newFile(f.path, f.mode, f.text); err != nil {
 			return fmt.Errorf("a file cannot be created (%w), so nothing was changed. If it exists, move it aside. Otherwise give --config a path in another folder", err)
 		}
 		created = append(created, f.path)
 	}
 	return use()
+}
+
+// createFolders creates a folder with its missing parents, and returns those that are new. A failure shows when a file is created.
+func createFolders(folder string) (created []string) {
+	if _, err := os.Lstat(folder); !errors.Is(err, fs.ErrNotExist) || folder == filepath.Dir(folder) {
+		return nil
+	}
+	created = createFolders(filepath.Dir(folder))
+	if os.Mkdir(folder, 0o700) != nil {
+		return created
+	}
+	_ = os.Chmod(folder, 0o755) //nolint:gosec // whatever the umask, because the service reads it as another user
+	return append(created, folder)
 }
 
 // plan settles which files are created. A machine that has a configuration gets none.
@@ -182,6 +195,7 @@ func (r *kitRestore) refuseLivingCluster(cmd *cobra.Command) error {
 
 func (r *kitRestore) planFiles(cmd *cobra.Command) {
 	var lines, dropIn strings.Builder
+	comments := r.planFolders()
 	for _, s := range config.Settings {
 		value := r.settings[s.Env]
 		if content, found := r.kit.Files[s.Env]; found && !cmd.Flags().Changed(s.Flag) {
@@ -205,7 +219,7 @@ func (r *kitRestore) planFiles(cmd *cobra.Command) {
 	if r.keepalived != "" {
 		r.files = append(r.files, plannedFile{machine.KeepalivedFile(r.config), 0o644, r.keepalived})
 	}
-	text := r.yaml("# Further settings from the recovery kit. The cluster-wide settings are in the restored data.\n" + lines.String())
+	text := r.yaml("# Further settings from the recovery kit. The cluster-wide settings are in the restored data.\n" + lines.String() + comments)
 	r.files = append(r.files, plannedFile{r.secretFile, 0o600, r.revealed()}, plannedFile{r.config, 0o644, text})
 }
 
@@ -241,6 +255,7 @@ func (r *kitRestore) tellNextSteps(cmd *cobra.Command, c config.Config) {
 		fmt.Fprintln(out)
 		r.tellKeepalived(out)
 		fmt.Fprintf(out, "Start the node:\n\n  %s\n\n", r.start())
+		r.tellUnapplied(out)
 	}
 	if c.Node.Advertise == "" {
 		return

@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"filippo.io/age"
 
@@ -18,7 +20,7 @@ import (
 const (
 	kitFormat = 1
 	// largestKit and largestKitWork bound the memory that a wrong or damaged file can ask for.
-	largestKit     = 8 << 20
+	largestKit     = 64 << 20
 	largestKitWork = 20
 )
 
@@ -28,6 +30,7 @@ type Kit struct {
 	Secret  secret.ClusterSecret
 	Keys    Keys
 	// Settings are the node's own, by the names of their variables. Files has the content of those that are secrets or name a file.
+	// A setting with several files has each under VARIABLE/PATH.
 	Settings map[string]string
 	Files    map[string][]byte
 }
@@ -69,7 +72,10 @@ func (k *Kit) Save(path, passphrase string, replace bool, record func() error) e
 }
 
 func (k *Kit) encrypt(passphrase string) ([]byte, error) {
-	lock, err := ForPassphrase(passphrase)
+	if !utf8.ValidString(passphrase) { // with a wrong guess of its encoding, nobody could type it
+		return nil, errors.New("the passphrase is not UTF-8 text: save its file as UTF-8")
+	}
+	lock, err := ForPassphrase(AsTyped(passphrase))
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +96,7 @@ func (k *Kit) encrypt(passphrase string) ([]byte, error) {
 		return nil, err
 	}
 	if sealed.Len() > largestKit {
-		return nil, errors.New("the certificates and keys in the node's configuration are too large: a kit holds at most 8 MiB")
+		return nil, errors.New("the files that the node's configuration names are too large: a kit holds at most 64 MiB")
 	}
 	return sealed.Bytes(), nil
 }
@@ -112,12 +118,11 @@ func OpenKit(path string, passphrase func() (string, error)) (*Kit, error) {
 	if err != nil {
 		return nil, err
 	}
-	identity, err := age.NewScryptIdentity(phrase)
+	keys, err := passphraseKeys(phrase, largestKitWork)
 	if err != nil {
 		return nil, err
 	}
-	identity.SetMaxWorkFactor(largestKitWork)
-	content, err := age.Decrypt(sealed, identity)
+	content, err := age.Decrypt(sealed, keys.identities...)
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
 		return nil, errors.New("the passphrase is wrong. If you are sure of it, the file is damaged: use another copy of the kit")
 	}
@@ -140,6 +145,11 @@ func parseKit(text []byte) (*Kit, error) {
 	}
 	if err != nil || f.Format < 1 {
 		return nil, errNoKit
+	}
+	for name := range f.Files {
+		if !fs.ValidPath(name) { // a restore must write only into the folder of the configuration
+			return nil, errKitDamaged
+		}
 	}
 	k := &Kit{Created: f.Created, Settings: f.Settings, Files: f.Files}
 	if k.Secret, err = secret.ParseClusterSecret(f.Secret); err != nil {

@@ -78,3 +78,34 @@ func FuzzKit(f *testing.F) {
 		}
 	})
 }
+
+func TestKitOpensWithEachSpellingOfItsPassphrase(t *testing.T) {
+	const windows1252 = "sieben M\xf6wen am Kai"
+	spellings := []string{"sieben Möwen am Kai", "sieben Möwen am Kai ", "sieben Mo\u0308wen am Kai", windows1252}
+	s := secret.NewClusterSecret()
+	kit := &backup.Kit{Secret: s, Keys: backup.ClusterKey(s)}
+	path := filepath.Join(t.TempDir(), "ship.kit")
+	for _, saved := range spellings {
+		if err := kit.Save(path, saved, true, func() error { return nil }); (err != nil) != (saved == windows1252) {
+			t.Fatalf("saving with %+q: %v", saved, err)
+		}
+		for _, given := range spellings {
+			if _, err := backup.OpenKit(path, func() (string, error) { return given, nil }); err != nil {
+				t.Errorf("saved with %+q, opened with %+q: %v", saved, given, err)
+			}
+		}
+	}
+}
+
+func TestKitNamesNoFileOutsideItsFolder(t *testing.T) {
+	_, key, err := backup.NewKeyPair()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, valid := range map[string]bool{"KEYSTONE_APPLY/secrets/wiki": true, "KEYSTONE_APPLY/../wiki": false, "/wiki": false} {
+		text := fmt.Appendf(nil, `{"keystone_recovery_kit":1,"cluster_secret":%q,"backup_keys":[%q],"files":{%q:""}}`, secret.NewClusterSecret().Reveal(), key, name)
+		if _, err := backup.ParseKit(text); (err == nil) != valid {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

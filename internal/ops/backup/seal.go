@@ -88,11 +88,8 @@ type Keys struct{ identities []age.Identity }
 
 // FromPassphrase opens what ForPassphrase has locked.
 func FromPassphrase(passphrase string) (Keys, error) {
-	i, err := age.NewScryptIdentity(passphrase)
-	if err != nil {
-		return Keys{}, fmt.Errorf("the passphrase cannot be used: %w", err)
-	}
-	return Keys{[]age.Identity{i}}, nil
+	const defaultOfAge = 22
+	return passphraseKeys(passphrase, defaultOfAge)
 }
 
 // FromIdentities reads the files in which age-keygen keeps identities.
