@@ -32,13 +32,14 @@ type BackupStatus struct {
 
 // The kinds of a SavedFile.
 const (
-	SavedKit    = "kit"
-	SavedBackup = "backup"
+	SavedKit      = "kit"
+	SavedBackup   = "backup"
+	SavedDownload = "download"
 )
 
-// SavedFile reports that the operator has saved a recovery kit, or a backup that leaves the machines.
+// SavedFile reports that a recovery kit or a backup was saved.
 type SavedFile struct {
-	Kind              string   `json:"kind"`                // `kit` or `backup`.
+	Kind              string   `json:"kind"`                // `kit`, `backup` for a copy that leaves the machines, or `download` to confirm a download.
 	SecretFingerprint string   `json:"secret_fingerprint"`  // The fingerprint of the cluster secret that the file contains or needs.
 	Recipients        []string `json:"recipients,omitzero"` // The public halves of the backup keys in a kit.
 }

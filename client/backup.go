@@ -17,6 +17,12 @@ func (c *Client) Backup(ctx context.Context, w io.Writer) error {
 	return c.copyOf(ctx, "/admin/backup", w)
 }
 
+// UnconfirmedBackup is Backup for a caller that may still fail to store the file. The cluster counts the backup only after
+// RecordSavedFile with the kind api.SavedDownload.
+func (c *Client) UnconfirmedBackup(ctx context.Context, w io.Writer) error {
+	return c.copyOf(ctx, "/admin/backup?will_confirm=true", w)
+}
+
 // CopyState is Backup for a copy that is only read and then discarded. The cluster does not count it as a backup.
 func (c *Client) CopyState(ctx context.Context, w io.Writer) error {
 	return c.copyOf(ctx, "/admin/backup?temporary=true", w)
@@ -28,7 +34,7 @@ func (c *Client) BackupStatus(ctx context.Context) (out api.BackupStatus, err er
 	return out, err
 }
 
-// RecordSavedFile tells the cluster of a new recovery kit or copied backup. Only the operator may call it.
+// RecordSavedFile tells the cluster of a new recovery kit or copied backup. Callers other than the operator can only confirm a download.
 func (c *Client) RecordSavedFile(ctx context.Context, file api.SavedFile) (out api.BackupStatus, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/admin/backup/saved", file, &out)
 	return out, err

@@ -13,10 +13,12 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/store"
@@ -64,10 +66,11 @@ The signing keys in a backup are encrypted with the cluster secret, which no bac
 		}
 		return operator.Run(cmd, func(_ context.Context, c *client.Client) error {
 			// Without the deadline of other commands: there may be much to copy.
-			meta, err := backup.Keep(args[0], lock, force, func(w io.Writer) error { return c.Backup(cmd.Context(), w) })
+			meta, err := backup.Keep(args[0], lock, force, func(w io.Writer) error { return c.UnconfirmedBackup(cmd.Context(), w) })
 			if err != nil {
 				return fmt.Errorf("no backup was created: %w", err)
 			}
+			confirmDownload(cmd, c, meta)
 			signature := backup.SignatureUnchecked
 			if cli.Announce(cmd, "Wrote the backup to %s.", args[0]) {
 				signature = "" // "not checked" would look like a fault, although the backup has just come from the node
@@ -76,6 +79,16 @@ The signing keys in a backup are encrypted with the cluster secret, which no bac
 		})
 	}
 	return cmd
+}
+
+// confirmDownload tells the cluster that a backup is safely stored. Release 0.5.0 and earlier have no such route, and count every download.
+func confirmDownload(cmd *cobra.Command, c *client.Client, meta backup.Meta) {
+	ctx, cancel := context.WithTimeout(cmd.Context(), time.Minute)
+	defer cancel()
+	_, err := c.RecordSavedFile(ctx, api.SavedFile{Kind: api.SavedDownload, SecretFingerprint: meta.Fingerprint})
+	if err != nil && client.CodeOf(err) != string(iam.NotFound) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: keystone doctor will not know of this backup: %v\n", err)
+	}
 }
 
 // lockFor settles how a new backup is encrypted.
@@ -97,6 +110,9 @@ func lockFor(cmd *cobra.Command, recipients []string, passphraseFile string, pla
 	passphrase, err := cli.PassphraseFrom(cmd, passphraseFile, true)
 	if err != nil {
 		return backup.Lock{}, err
+	}
+	if backup.AsTyped(passphrase) != passphrase {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the passphrase begins or ends with a space, or has an unusual encoding. Keep an exact copy, because typing it may not open the backup.")
 	}
 	return backup.ForPassphrase(passphrase)
 }
@@ -355,9 +371,12 @@ func printRestoredData(cmd *cobra.Command, c config.Config, out backup.Restored)
 		{"epoch", out.NewEpoch},
 		{"signature", cmp.Or(out.Signature, "-")},
 	})
-	if err == nil {
+	if asJSON, _ := cmd.Flags().GetBool("json"); err == nil && !asJSON {
 		printConsequences(cmd, out.Consequences)
-		if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON && time.Since(out.Created) > store.LongGap {
+		if out.NewClusterID == out.ClusterID {
+			fmt.Fprintln(cmd.ErrOrStderr(), oldNodesLimit)
+		}
+		if time.Since(out.Created) > store.LongGap {
 			fmt.Fprintf(cmd.ErrOrStderr(), "This machine's clock shows %s. If that is wrong, correct it, empty the data folder, and restore again.\n", time.Now().Format(time.DateOnly))
 		}
 	}

@@ -26,6 +26,9 @@ func (a *API) backupRoutes() []engine.Route {
 				Query: []engine.Parameter{{
 					Name: "temporary", Schema: engine.Object{{"type", "boolean"}},
 					Text: "Set this to `true` if you won't keep the copy. It then doesn't count as a backup, and its audit event is `cluster.state_read`.",
+				}, {
+					Name: "will_confirm", Schema: engine.Object{{"type", "boolean"}},
+					Text: "Set this to `true` if you will report the stored file to `POST /api/v1/admin/backup/saved`. Only then does it count as a backup. By default, it counts when its last byte is sent.",
 				}},
 				Media: contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
 			},
@@ -115,7 +118,7 @@ func (a *API) sendBackup(x *engine.Exchange, passphrase string) error {
 	event := "cluster.backup_read"
 	if x.Query("temporary") == "true" {
 		event = "cluster.state_read"
-	} else if a.Safekeeping != nil {
+	} else if a.Safekeeping != nil && x.Query("will_confirm") != "true" {
 		remote := !x.Operator
 		archive = &countedDownload{archive, size, func() { a.Safekeeping.Downloaded(remote) }}
 	}
@@ -154,7 +157,7 @@ func (a *API) copyLog(x *engine.Exchange) error {
 func (a *API) recordBackup(x *engine.Exchange, event string) error {
 	ctx, cancel := context.WithTimeout(x.Context(), engine.RequestTimeout)
 	defer cancel()
-	return a.recordAct(ctx, x, event, a.Node, iam.AuditSuccess)
+	return a.Audit.RecordStart(ctx, x.Origin(), event, a.Node)
 }
 
 // sending gives the reader of a long answer time for each part of it.

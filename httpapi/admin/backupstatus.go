@@ -14,7 +14,7 @@ import (
 type Safekeeping struct {
 	Status func(context.Context) api.BackupStatus
 	Saved  func(context.Context, fsm.Origin, api.SavedFile) error
-	// Downloaded is told when the last byte of a backup is sent.
+	// Downloaded is told when the last byte of a backup is sent, or when a caller confirms that it has stored the file.
 	Downloaded func(toOtherMachine bool)
 }
 
@@ -29,7 +29,7 @@ func (a *API) backupStatusRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Record a new recovery kit or a copied backup", ID: "recordSavedFile", Success: "The state with the new record.",
 				Text: "The commands `keystone recovery-kit create` and `keystone backup copy` use this endpoint, through the Unix socket on a node's machine. " +
-					"Access tokens are refused. The request is recorded in the audit log.",
+					"These requests are recorded in the audit log. An access token can only confirm a download, as `keystone backup create` does.",
 				Fails:  []iam.Code{iam.Forbidden, iam.Conflict},
 				Bodies: []engine.Sample{{Name: "kit", Summary: "A recovery kit", Value: engine.Object{{"kind", api.SavedKit}, {"secret_fingerprint", "5f3a9c1e"}}}},
 			},
@@ -48,6 +48,10 @@ func (a *API) backupStatus(ctx context.Context, x *engine.Exchange, _ engine.Not
 }
 
 func (a *API) recordSavedFile(ctx context.Context, x *engine.Exchange, file api.SavedFile) (api.BackupStatus, error) {
+	if file.Kind == api.SavedDownload && a.Safekeeping != nil {
+		a.Safekeeping.Downloaded(!x.Operator)
+		return a.backupStatus(ctx, x, engine.Nothing{})
+	}
 	if !x.Operator || a.Safekeeping == nil {
 		return api.BackupStatus{}, iam.Errorf(iam.Forbidden, "Recovery kits and copied backups can't be recorded with an access token. Run the command on a machine that runs a Keystone node.")
 	}

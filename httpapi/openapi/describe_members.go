@@ -50,7 +50,7 @@ var rules = map[string]engine.Object{
 	"token_type_hint":                {{"examples", []any{"access_token", "refresh_token"}}},
 	"expires_in":                     count, "exp": count, "iat": count, "nbf": count, "sessions_terminated": count,
 
-	"SavedFile.kind":        {{"enum", []string{api.SavedKit, api.SavedBackup}}},
+	"SavedFile.kind":        {{"enum", []string{api.SavedKit, api.SavedBackup, api.SavedDownload}}},
 	"client_type":           {{"enum", []string{"confidential", "public"}}},
 	"access_token_lifetime": count, "refresh_token_lifetime": count, "rate_limit_per_minute": count, "rate_limit_per_hour": count, "total_requests": count,
 	"CreateClientRequest.access_token_lifetime": {{"minimum", 0}, {"maximum", 86400}},

@@ -22,6 +22,7 @@ import (
 func (n *Node) startBackups(secrets func() []secret.ClusterSecret, settled func() bool, settings func() iam.Settings) {
 	n.backups = n.backupSource(secrets)
 	n.safekeeper = &safekeeper{node: n, ledger: safekeeping.OpenLedger(n.folder.path), settled: settled}
+	n.safekeeper.adoptRestoredKit()
 	n.daily = n.dailyKeeper(secrets)
 	keeper := backup.NewKeeper(n.config.Backup, n.backups, func() bool { return n.cluster.Role() == "leader" }, n.config.Logger)
 	keeper.Proposer, keeper.Recorded = n.proposals, n.recordedBackup

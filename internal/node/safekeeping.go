@@ -40,7 +40,7 @@ func (s *safekeeper) forAPI() *admin.Safekeeping {
 	return &admin.Safekeeping{
 		Status:     s.status,
 		Saved:      s.saved,
-		Downloaded: func(remote bool) { s.noteBackup(s.node.applied(), remote) },
+		Downloaded: func(remote bool) { s.noteBackup(s.node.applied(), remote, safekeeping.Download) },
 	}
 }
 
@@ -94,8 +94,9 @@ func (s *safekeeper) present() safekeeping.Present {
 func (s *safekeeper) standing(ctx context.Context) safekeeping.Standing {
 	ctx, cancel := context.WithTimeout(ctx, dropsTimeout)
 	defer cancel()
-	answers, _ := askAllNodes(ctx, s.node, safekeepingPath, s.ledger.Entries(), s.answer)
+	answers, silent := askAllNodes(ctx, s.node, safekeepingPath, s.ledger.Entries(), s.answer)
 	present := s.present()
+	present.AllAnswered = silent == 0 && len(answers) > 0
 	var failures []string
 	for _, answer := range answers {
 		s.merge(answer.Entries)
@@ -105,6 +106,18 @@ func (s *safekeeper) standing(ctx context.Context) safekeeping.Standing {
 	standing := present.Judge(s.ledger.Entries())
 	standing.Failures = failures
 	return standing
+}
+
+// adoptRestoredKit takes the settings of a restored node's first start as those of its kit, so that later changes are noticed.
+func (s *safekeeper) adoptRestoredKit() {
+	kit, found := s.ledger.Entries()[safekeeping.Kit]
+	if !found || kit.Node != "" {
+		return
+	}
+	kit.Index++
+	kit.Node = s.node.config.Name
+	_, kit.Settings = s.settings()
+	s.merge(safekeeping.Entries{safekeeping.Kit: kit})
 }
 
 // keepInStep passes the ledger on to nodes that have joined or were away.
@@ -171,7 +184,7 @@ func (s *safekeeper) saved(ctx context.Context, origin fsm.Origin, file api.Save
 	n := s.node
 	event, known := savedEvents[file.Kind]
 	if !known {
-		return iam.Invalid("kind", "must be kit or backup")
+		return iam.Invalid("kind", "must be kit, backup or download")
 	}
 	if current := s.present().Fingerprint; current == "" || file.SecretFingerprint != current {
 		return iam.Errorf(iam.Conflict, "The cluster secret is being changed, or the file has another secret than the node. Finish the change, and try again.")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state/audit"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -17,6 +18,7 @@ const (
 	searchedAtOnce = 100_000
 )
 
+// backupEvents has cluster.backup_read for the downloads of release 0.5.0 and earlier, which have no other record.
 var backupEvents = []string{"cluster.backup_made", "cluster.backup_read", "cluster.backup_copied"}
 
 // backupSearch finds the last backup in the audit log, which has no index. It remembers what it has read, so a long log is read once,
@@ -39,7 +41,7 @@ func (s *backupSearch) latest(r *store.Reader) (last, since time.Time) {
 		r.WalkAudit(from, true, func(e iam.AuditEntry) bool {
 			reached, at = e.Sequence, e.At.Std()
 			budget--
-			if slices.Contains(backupEvents, e.Type) && e.Result == iam.AuditSuccess {
+			if slices.Contains(backupEvents, e.Type) && e.Result == iam.AuditSuccess && e.Reason != audit.ReasonStarted {
 				s.last, budget = at, 0
 			}
 			return budget > 0 && reached > downTo
@@ -62,15 +64,20 @@ func (s *backupSearch) latest(r *store.Reader) (last, since time.Time) {
 	return s.last, time.Time{}
 }
 
+// latestBackup ignores records from the future: a clock that was ahead must not hide that backups have stopped.
+func (e *examination) latestBackup(recorded ...time.Time) time.Time {
+	last := e.local.LastBackup
+	for _, at := range recorded {
+		if at.After(last) && at.Sub(e.now) <= time.Hour {
+			last = at
+		}
+	}
+	return last
+}
+
 func (e *examination) checkBackup(last, searchedSince time.Time) {
 	e.reportEach(backupsForeign, iam.ScopeAdminBackup, e.local.ForeignBackups)
 	e.reportEach(backupsFuture, iam.ScopeAdminBackup, e.local.FutureBackups)
-	if last.Sub(e.now) > time.Hour { // a clock that was ahead must not hide that backups have stopped
-		last = time.Time{}
-	}
-	if e.local.LastBackup.After(last) {
-		last = e.local.LastBackup
-	}
 	allowed := 2 * e.local.BackupEvery
 	if allowed == 0 {
 		allowed = manualBackupAge

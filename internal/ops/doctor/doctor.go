@@ -112,8 +112,10 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkRADIUS(d.View.RADIUSClients())
 	e.checkOutdatedSecrets()
 	e.checkListeners(len(d.View.RADIUSClients()) > 0)
+	kept := e.askSafekeeping()
 	err := d.Store.View(func(r *store.Reader) error {
-		e.checkBackup(d.backups.latest(r))
+		audited, searchedSince := d.backups.latest(r)
+		e.checkBackup(e.latestBackup(audited, kept.Downloaded), searchedSince)
 		e.checkPeople(r)
 		e.checkSharedKey(r)
 		e.checkClients(r)
@@ -139,7 +141,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 		e.checkSite(r)
 		return nil
 	})
-	e.checkSafekeeping()
+	e.checkSafekeeping(kept)
 	findings := []api.Finding{}
 	for _, text := range texts {
 		if f, found := e.found[text.code]; found {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/ops/safekeeping"
 )
 
 const (
@@ -39,12 +40,19 @@ var kitTexts = []text{
 	},
 }
 
+// askSafekeeping waits for the other nodes, so it must not run in a transaction.
+func (e *examination) askSafekeeping() safekeeping.Standing {
+	if e.local.Safekeeping == nil {
+		return safekeeping.Standing{}
+	}
+	return e.local.Safekeeping()
+}
+
 // checkSafekeeping must follow checkBackup. An operator who has no backups at all is only told that.
-func (e *examination) checkSafekeeping() {
+func (e *examination) checkSafekeeping(standing safekeeping.Standing) {
 	if e.local.Safekeeping == nil {
 		return
 	}
-	standing := e.local.Safekeeping()
 	e.reportEach(backupFailing, iam.ScopeAdminBackup, standing.Failures)
 	if standing.KitProblem != "" {
 		e.report(kitOutdated, standing.KitProblem)

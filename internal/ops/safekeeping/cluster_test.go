@@ -108,3 +108,20 @@ func TestOnlyTheOperatorRecordsAKit(t *testing.T) {
 		t.Errorf("%+v, %v", status, err)
 	}
 }
+
+func TestOnlyAStoredDownloadCounts(t *testing.T) {
+	c := testcluster.Start(t, 1)
+	n := c.Nodes[0]
+	c.CreateUser("root", iam.RoleAdmin)
+	remote := n.Client().WithToken(testcluster.Login(t, n, "root").AccessToken)
+	if err := remote.UnconfirmedBackup(t.Context(), io.Discard); err != nil {
+		t.Fatal(err)
+	}
+	awaitFindings(t, n, "backup_missing backup_not_scheduled")
+	testwait.Poll(t, "the node is still busy with the first backup", func() error { return n.Operator().Backup(t.Context(), io.Discard) })
+	awaitFindings(t, n, "recovery_kit_missing backup_not_copied backup_not_scheduled")
+	if _, err := remote.RecordSavedFile(t.Context(), api.SavedFile{Kind: api.SavedDownload}); err != nil {
+		t.Fatal(err)
+	}
+	awaitFindings(t, n, "recovery_kit_missing backup_not_scheduled")
+}

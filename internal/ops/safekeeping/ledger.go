@@ -27,6 +27,7 @@ const (
 	Kit       Kind = "kit"
 	Backup    Kind = "backup"    // of any sort
 	Scheduled Kind = "scheduled" // by the operator's schedule
+	Download  Kind = "download"  // a complete one
 	Copy      Kind = "copy"      // a backup that has left the machines
 )
 

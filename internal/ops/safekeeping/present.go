@@ -2,6 +2,7 @@ package safekeeping
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
@@ -13,6 +14,8 @@ type Present struct {
 	Recipients   []string // of the operator's backup schedule
 	// Settings has the digest of each answering node's settings, by the node's name.
 	Settings map[string]string
+	// AllAnswered says that a node that is missing from Settings has left the cluster.
+	AllAnswered bool
 }
 
 func (p Present) hasOtherSecret(e Entry) bool {
@@ -34,6 +37,8 @@ func (p Present) KitProblem(kit Entry) string {
 		return "it lacks the key of the backup schedule"
 	case answers && settings != kit.Settings:
 		return fmt.Sprintf("the settings or certificates of the node %q have changed", kit.Node)
+	case p.AllAnswered && kit.Node != "" && !slices.Contains(slices.Collect(maps.Values(p.Settings)), kit.Settings):
+		return fmt.Sprintf("the node %q has left, and the other nodes have different settings or certificates", kit.Node)
 	}
 	return ""
 }
@@ -48,6 +53,7 @@ type Standing struct {
 	KitCreated     time.Time
 	KitProblem     string
 	BackupOutdated bool
+	Downloaded     time.Time
 	Copied         time.Time // only a backup that is not outdated counts
 	Failures       []string  // of scheduled and daily backups, each with the name of its node
 }
@@ -60,6 +66,9 @@ func (p Present) Judge(entries Entries) (s Standing) {
 	}
 	if latest, found := entries[Backup]; found {
 		s.BackupOutdated = p.Outdates(latest)
+	}
+	if download, found := entries[Download]; found {
+		s.Downloaded = download.At.Std()
 	}
 	if copied, found := entries[Copy]; found && !p.Outdates(copied) {
 		s.Copied = copied.At.Std()

@@ -198,8 +198,20 @@ func (l *Log) Close(ctx context.Context) error {
 
 // Record writes an entry for an act that changes no row, and returns when the cluster has it.
 func (l *Log) Record(ctx context.Context, o fsm.Origin, event, target, result string) error {
+	return l.recordAct(ctx, o, event, target, result, "")
+}
+
+// ReasonStarted marks the entry of an act that may still have failed afterward.
+const ReasonStarted = "started"
+
+// RecordStart is Record for an act that must be on record before it is done.
+func (l *Log) RecordStart(ctx context.Context, o fsm.Origin, event, target string) error {
+	return l.recordAct(ctx, o, event, target, iam.AuditSuccess, ReasonStarted)
+}
+
+func (l *Log) recordAct(ctx context.Context, o fsm.Origin, event, target, result, reason string) error {
 	_, err := l.Proposer.Propose(ctx, o, &fsm.RecordAudit{Entries: []iam.AuditEntry{{
-		At: l.Now(), Type: event, Target: target, Result: result,
+		At: l.Now(), Type: event, Target: target, Result: result, Reason: reason,
 		Actor: o.Actor, IP: o.IP, UserAgent: o.UserAgent, RequestID: o.Trace,
 	}}})
 	return err
