@@ -90,6 +90,8 @@ func TestCommonHeaders(t *testing.T) {
 	}
 }
 
+const traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
+
 func TestRequestID(t *testing.T) {
 	s := newStack(t)
 	f := func(given string, taken bool) {
@@ -104,6 +106,12 @@ func TestRequestID(t *testing.T) {
 	f(strings.Repeat("a", 65), false)
 	f("two words", false)
 	f("{json:\"x\"}", false)
+	for given, want := range map[string]string{"": traceparent[3:35], "two words": traceparent[3:35], "abc": "abc"} {
+		traced := call{method: "GET", path: "/nope", header: map[string]string{"X-Request-ID": given, "traceparent": traceparent}}
+		if got := s.do(s.public, traced).header.Get("X-Request-ID"); got != want {
+			t.Errorf("with a trace, X-Request-ID %q came back as %q", given, got)
+		}
+	}
 }
 
 // TestInternalErrors: whatever goes wrong inside, the caller learns nothing of it and the log does.

@@ -269,9 +269,10 @@ var (
 	indexKey     = []byte("Keystone-Index")
 )
 
-// requestID takes the caller's X-Request-ID where it is harmless in a log, else makes one.
+// requestID returns the ID that the caller has sent, or a new one.
 func requestID(ctx *fasthttp.RequestCtx, now iam.Time) string {
-	if given := ctx.Request.Header.Peek(headerRequestID); isHarmlessID(given) {
+	h := &ctx.Request.Header
+	if given := callersRequestID(h.Peek(headerRequestID), h.Peek("Traceparent")); given != nil {
 		return string(given)
 	}
 	return iam.NewIDAt(now).String()

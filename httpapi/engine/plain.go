@@ -25,6 +25,7 @@ const (
 	fieldContentLength
 	fieldAccept
 	fieldRequestID
+	fieldTraceparent
 	fieldConnection
 	plainFields
 
@@ -47,6 +48,8 @@ func plainField(name []byte) int {
 		return fieldAccept
 	case "x-request-id":
 		return fieldRequestID
+	case "traceparent":
+		return fieldTraceparent
 	case "connection":
 		return fieldConnection
 	case "keystone-load-test": // it lifts limits that short routes do not have, and must not change what a load test measures

@@ -194,7 +194,7 @@ func (p *Plain) render(head *plainHead, secure bool, index uint64, now time.Time
 		b = appendField(b, fasthttp.HeaderStrictTransportSecurity, strictTransport)
 	}
 	b = append(append(b, p.Headers...), "X-Request-Id: "...)
-	if given := head.values[fieldRequestID]; isHarmlessID(given) {
+	if given := callersRequestID(head.values[fieldRequestID], head.values[fieldTraceparent]); given != nil {
 		b = append(b, given...)
 	} else {
 		b = iam.NewIDAt(iam.TimeOf(now)).AppendText(b)

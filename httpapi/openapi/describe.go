@@ -45,7 +45,8 @@ const aboutTheAPI = "Sign in users and clients, and let services check tokens.\n
 	"or in\n" +
 	"the body, but not both. The scope `admin:NAME` includes `read:NAME` and `write:NAME`.\n\n" +
 	"**Headers**: every response has an `X-Request-ID`. You can send your own, with at most 64 letters, digits, dots, hyphens and\n" +
-	"underscores. `Keystone-Index` is a position in the cluster's log: the response includes all changes up to that position. If a call " +
+	"underscores. Otherwise Keystone uses the trace ID of a valid `traceparent` header.\n" +
+	"`Keystone-Index` is a position in the cluster's log: the response includes all changes up to that position. If a call " +
 	"has a rate limit,\n" +
 	"`X-RateLimit-*` shows how much is left. Single resources have an `ETag`, and a change with an outdated `If-Match` gets a " +
 	"412. If a POST\n" +
