@@ -2,6 +2,7 @@ package proxyconfig
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 )
 
@@ -86,24 +87,29 @@ func (w *writer) envoyListener(hosts []*host) {
 // envoyHost writes the routes of a host. Each sets the public scheme, because Envoy would send that of its own listener, which is http
 // behind a tunnel or CDN.
 func (w *writer) envoyHost(h *host) {
+	const toNodes = `
+                          route: {cluster: {{name}}, timeout: 0s}
+                          request_headers_to_add:
+                            - {header: {key: x-forwarded-proto, value: {{keystoneScheme}}}, append_action: OVERWRITE_IF_EXISTS_OR_ADD}`
 	const keystone = `
                         # Metrics are for monitors inside your network.
                         - match: {prefix: "{{keystonePath}}/metrics"}
                           direct_response: {status: 404}
-                        - match: {prefix: "{{keystonePath}}/"}
-                          route: {cluster: {{name}}, timeout: 0s}
-                          request_headers_to_add:
-                            - {header: {key: x-forwarded-proto, value: {{keystoneScheme}}}, append_action: OVERWRITE_IF_EXISTS_OR_ADD}`
+                        - match: {{keystoneMatch}}` + toNodes
+	const metadata = `
+                        # RFC 8414 puts the path of the issuer after that of its metadata.
+                        - match: {safe_regex: {regex: '/\.well-known/[a-z-]+{{keystonePattern}}'}}` + toNodes
 	w.set("serverName", h.Listen.Name, "keystoneScheme", w.Keystone.Scheme)
+	w.set("keystonePattern", regexp.QuoteMeta(w.Keystone.Path), "keystoneMatch", envoyMatch(w.Keystone.Path))
 	w.write(`
                     - name: "{{serverName}}"
                       domains: ["{{serverName}}"]
                       routes:`)
-	w.writeIf(h.Keystone && w.Keystone.Path != "", keystone)
+	w.writeIf(h.Keystone && w.Keystone.Path != "", keystone+metadata)
 	for _, s := range h.Sites {
 		w.setSite(s)
 		w.write(`
-                        - match: {prefix: "{{path}}/"}
+                        - match: ` + envoyMatch(s.Path) + `
                           route: {cluster: {{id}}, timeout: 0s}
                           request_headers_to_add:
                             - {header: {key: x-forwarded-proto, value: {{scheme}}}, append_action: OVERWRITE_IF_EXISTS_OR_ADD}
@@ -111,6 +117,14 @@ func (w *writer) envoyHost(h *host) {
                             {{id}}: {"@type": type.googleapis.com/envoy.config.route.v3.FilterConfig, config: {}}`)
 	}
 	w.writeIf(h.Keystone && w.Keystone.Path == "", keystone)
+}
+
+// envoyMatch matches a path and everything below it: /tool and /tool/a, but not /tools.
+func envoyMatch(path string) string {
+	if path == "" {
+		return `{prefix: "/"}`
+	}
+	return `{path_separated_prefix: "` + path + `"}`
 }
 
 func (w *writer) envoyFilters() {

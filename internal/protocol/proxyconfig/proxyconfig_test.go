@@ -150,3 +150,21 @@ func FuzzAddresses(f *testing.F) {
 		}
 	})
 }
+
+func TestEnvoyMatchesPathsWithoutASlash(t *testing.T) {
+	o := api.ProxyOptions{Proxy: "envoy", Nodes: nodes, Upstreams: []string{"shop=web:82"}}
+	config, err := proxyconfig.Write(o, "https://example.com/auth", []iam.Client{website("shop", "https://example.com", "https://example.com/tool")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rest := config.Text
+	for _, want := range []string{
+		`{prefix: "/auth/metrics"}`, `{path_separated_prefix: "/auth"}`, `{safe_regex: {regex: '/\.well-known/[a-z-]+/auth'}}`,
+		`{path_separated_prefix: "/tool"}`, `{prefix: "/"}`,
+	} {
+		var found bool
+		if _, rest, found = strings.Cut(rest, "- match: "+want+"\n"); !found {
+			t.Fatalf("%s is missing or out of order:\n%s", want, config.Text)
+		}
+	}
+}
