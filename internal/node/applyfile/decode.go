@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -29,6 +30,7 @@ const (
 
 // decoder turns YAML into the values of JSON. The Go type decides what a scalar is, so no, 007 and 1.10 stay text where text is wanted.
 type decoder struct {
+	dialect  dialect
 	secrets  Secrets
 	lines    map[string]int
 	names    entryNames
@@ -79,6 +81,8 @@ func (d *decoder) value(n *yaml.Node, t reflect.Type, path string, depth int) an
 	switch t = bare(t); {
 	case t == reflect.TypeFor[api.KeySet]():
 		return d.keySet(n, path, depth)
+	case t == reflect.TypeFor[time.Time]():
+		return d.scalar(n, reflect.String, path)
 	case t.Kind() == reflect.Struct && n.Kind == yaml.ScalarNode && reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()):
 		return n.Value // its short form
 	case t.Kind() == reflect.Struct:
@@ -236,7 +240,7 @@ func (d *decoder) object(n *yaml.Node, t reflect.Type, path string, depth int) a
 			d.blank = append(d.blank, name)
 		case isAttachment(name):
 			value = d.attachment(p.value, name, at, depth+1)
-		case isSecret(name):
+		case isSecret(name) && bare(member).Kind() != reflect.Bool: // must_change_password is no secret
 			value = d.secret(p.value, at, depth+1)
 		default:
 			value = d.value(p.value, member, at, depth+1)

@@ -13,7 +13,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -31,6 +30,7 @@ import (
 // File is a configuration with the lines that it came from.
 type File struct {
 	Configuration api.Configuration
+	Users         []api.CreateUserRequest // only from LoadSeed
 
 	name  string
 	lines map[string]int // by path in lower case, such as clients[2].scopes
@@ -104,7 +104,7 @@ func Load(ctx context.Context, path string) (*File, error) {
 
 // Parse reads a trusted text in this process. Use Read for a file. The error is a *Problems.
 func Parse(name string, text []byte, secrets Secrets) (*File, error) {
-	return decodeDocument(text, secrets).file(name)
+	return decodeDocument(text, secrets, configurationDialect).file(name)
 }
 
 // document is a File or its problems, in a form that can pass between processes.
@@ -116,13 +116,13 @@ type document struct {
 	Problems      []Problem
 }
 
-func decodeDocument(text []byte, secrets Secrets) document {
+func decodeDocument(text []byte, secrets Secrets, kind dialect) document {
 	root, problem := parseYAML(textfile.Decode(text))
 	if problem != nil {
 		return document{Problems: []Problem{*problem}}
 	}
-	d := &decoder{secrets: secrets, lines: map[string]int{}, names: entryNames{}, budget: minBudget + expansion*len(text)}
-	value := d.value(root, reflect.TypeFor[api.Configuration](), "", 0)
+	d := &decoder{dialect: kind, secrets: secrets, lines: map[string]int{}, names: entryNames{}, budget: minBudget + expansion*len(text)}
+	value := d.value(root, kind.fields(), "", 0)
 	if len(d.problems) > 0 {
 		slices.SortStableFunc(d.problems, func(a, b Problem) int { return cmp.Compare(a.Line, b.Line) })
 		return document{Problems: d.problems}
@@ -138,11 +138,11 @@ func (doc document) file(name string) (*File, error) {
 	if len(doc.Problems) > 0 {
 		return nil, &Problems{name, doc.Problems}
 	}
-	f := &File{name: name, lines: doc.Lines, names: doc.Names, blank: doc.Blank}
-	if json.Unmarshal(doc.Configuration, &f.Configuration) != nil { // the error may quote a value
+	var content seed
+	if json.Unmarshal(doc.Configuration, &content) != nil { // the error may quote a value
 		return nil, &Problems{name, []Problem{{Message: "a value in this file has the wrong type. To find it, validate the file against the JSON Schema from keystone apply --schema"}}}
 	}
-	return f, nil
+	return &File{Configuration: content.Configuration, Users: content.Users, name: name, lines: doc.Lines, names: doc.Names, blank: doc.Blank}, nil
 }
 
 // parseYAML returns the one document of a text.

@@ -16,8 +16,12 @@ func init() { confined.Register(helperName, helperFunctions) }
 
 // Read is Parse with limits on memory and time.
 func Read(ctx context.Context, name string, text []byte, secrets Secrets) (*File, error) {
+	return configurationDialect.read(ctx, name, text, secrets)
+}
+
+func (d dialect) read(ctx context.Context, name string, text []byte, secrets Secrets) (*File, error) {
 	var doc document
-	err := confined.Run(ctx, helperName, confined.Call{Function: "parse", In: text, Out: &doc, Time: time.Minute, Offers: confined.Functions{
+	err := confined.Run(ctx, helperName, confined.Call{Function: string(d), In: text, Out: &doc, Time: time.Minute, Offers: confined.Functions{
 		"env":        confined.Offer(func(name string) ([]byte, error) { return []byte(secrets.Env(name)), nil }),
 		"secret":     offerFiles(secrets.File, secretLimit),
 		"attachment": offerFiles(secrets.Attachment, attachmentLimit),
@@ -66,9 +70,13 @@ func helperFunctions(parent *confined.Peer) confined.Functions {
 		value, _ := confined.Ask[[]byte](parent, "env", name) // an empty secret is refused
 		return string(value)
 	}}
-	return confined.Functions{"parse": confined.Offer(func(text []byte) (document, error) {
-		doc := decodeDocument(text, secrets)
-		_, _ = doc.file("") // the parent repeats this step, so it must fit into the limits too
-		return doc, nil
-	})}
+	functions := confined.Functions{}
+	for _, kind := range []dialect{configurationDialect, seedDialect} {
+		functions[string(kind)] = confined.Offer(func(text []byte) (document, error) {
+			doc := decodeDocument(text, secrets, kind)
+			_, _ = doc.file("") // the parent repeats this step, so it must fit into the limits too
+			return doc, nil
+		})
+	}
+	return functions
 }

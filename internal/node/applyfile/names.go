@@ -20,6 +20,8 @@ func (names entryNames) note(path string, entry *yaml.Node) {
 	switch section, _, _ := strings.Cut(path, "["); section {
 	case "clients", "looks":
 		keys = []string{"client_id"}
+	case "users":
+		keys = []string{"username"}
 	case "webhooks": // its URL may contain a token
 		keys = []string{"title"}
 	}

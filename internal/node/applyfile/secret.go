@@ -26,6 +26,9 @@ func (d *decoder) secret(n *yaml.Node, path string, depth int) any {
 	if n = d.enter(n, path, depth); n == nil || isNull(n) {
 		return nil
 	}
+	if d.dialect == seedDialect && n.Kind == yaml.ScalarNode {
+		return n.Value
+	}
 	if n.Kind != yaml.MappingNode || len(n.Content) != 2 || n.Content[1].Kind != yaml.ScalarNode {
 		return d.fail(n, path, form)
 	}

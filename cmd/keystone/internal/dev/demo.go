@@ -57,7 +57,7 @@ func (d *Cluster) listenForDemo(app *devDemo, first, last int) int {
 		if slices.ContainsFunc(d.allNodes(), func(n devNode) bool { return n.Port == port || n.ClusterPort == port }) {
 			continue
 		}
-		if app.listeners, _ = listenLocal(port); app.listeners != nil {
+		if app.listeners, _ = d.listen(port); app.listeners != nil {
 			return port
 		}
 	}

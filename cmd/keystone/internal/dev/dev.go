@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"os/signal"
 	"runtime"
@@ -15,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/node/applyfile"
 )
 
 // servingTimeout is how long the nodes may take to form a cluster and to serve.
@@ -30,12 +32,14 @@ type devOptions struct {
 	json                           bool
 	noRateLimit                    bool
 	ldap, radius                   bool
+	listen                         netip.Addr
+	seed                           *applyfile.File
 }
 
 // Command is keystone dev.
 func Command() *cobra.Command {
 	var o devOptions
-	var nodes, port, demoPort string
+	var nodes, port, demoPort, listen, seed string
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a whole cluster on this machine, to try Keystone",
@@ -58,20 +62,29 @@ to run tests.`,
   keystone dev --site
   keystone dev --ldap --radius
   keystone dev --nodes 5 --no-demo --json
+  keystone dev --nodes 1 --no-demo --json --port auto --seed seed.yaml   # for the tests of your application
   KEYSTONE_PUBLIC_URL=http://127.0.0.1:8000 keystone dev   # for clients that cannot use the name localhost`,
 		Args: cli.KnownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.nodesSet, o.portSet, o.demoPortSet = cmd.Flags().Changed("nodes"), cmd.Flags().Changed("port"), cmd.Flags().Changed("demo-port")
 			o.siteSet = cmd.Flags().Changed("site")
-			if err := o.read(nodes, port, demoPort); err != nil {
+			if err := o.read(nodes, port, demoPort, listen); err != nil {
 				return err
+			}
+			if seed != "" {
+				var err error
+				if o.seed, err = loadSeed(cmd.Context(), seed); err != nil {
+					return fmt.Errorf("can't use the seed file: %w", err)
+				}
 			}
 			return runDev(cmd.Context(), o, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&nodes, "nodes", "3", "number of nodes, 1 to 9")
-	f.StringVar(&port, "port", "8000", "HTTP port of the cluster; the individual nodes use the next higher ports")
+	f.StringVar(&port, "port", "8000", "HTTP port of the cluster, or auto for a free port; the individual nodes use the next higher ports")
+	f.StringVar(&listen, "listen", "localhost", "IP address for the HTTP ports of the cluster and the demo application, such as 0.0.0.0 in a container")
+	f.StringVar(&seed, "seed", "", "YAML file with the users and applications to start with: a file for \"keystone apply\" that may also list users")
 	f.StringVar(&demoPort, "demo-port", "8090", "HTTP port of the demo application; if the default port is in use, the next free port is used")
 	f.BoolVar(&o.noDemo, "no-demo", false, "leave the demo application out")
 	f.BoolVar(&o.site, "site", false, "also run a site, which is a separate cluster that gets its users from this cluster. The command remembers this choice until you pass --site=false")
@@ -84,11 +97,16 @@ to run tests.`,
 	return cmd
 }
 
-func (o *devOptions) read(nodes, port, demoPort string) (err error) {
+func (o *devOptions) read(nodes, port, demoPort, listen string) (err error) {
 	if o.nodes, err = cli.WholeNumber("nodes", nodes, 1, 9); err != nil {
 		return err
 	}
-	if o.port, err = cli.WholeNumber("port", port, 1, 65535-o.nodes); err != nil {
+	if port != "auto" {
+		if o.port, err = cli.WholeNumber("port", port, 1, 65535-o.nodes); err != nil {
+			return err
+		}
+	}
+	if o.listen, err = parseListen(listen); err != nil {
 		return err
 	}
 	o.demoPort, err = cli.WholeNumber("demo-port", demoPort, 1, 65535)
@@ -125,16 +143,17 @@ func (f *fleet) run(ctx context.Context, out io.Writer, terminal bool) error {
 	if err := f.startAll(); err != nil {
 		return err
 	}
-	if err := f.dev.serveFront(); err != nil {
-		return err
-	}
+	f.dev.warnIfExposed(f.progress)
 	starting, cancel := context.WithTimeout(ctx, servingTimeout)
 	defer cancel()
 	err := f.whileStarting(starting, func(ctx context.Context) error {
 		if err := waitServing(ctx, f.dev); err != nil {
 			return err
 		}
-		if err := f.dev.setUp(ctx); err != nil {
+		if err := f.dev.setUp(ctx, f.options.seed, f.progress); err != nil {
+			return err
+		}
+		if err := f.dev.serveFront(); err != nil { // only now, so that a test that waits for the port finds its users
 			return err
 		}
 		if err := f.dev.Demo.serve(ctx, f.dev.publicURL()); err != nil {

@@ -102,7 +102,7 @@ func (f *fleet) arguments(n devNode) []string {
 		initial[i] = peer.Name + "=" + peer.clusterAddress()
 	}
 	args := []string{"serve", "--name", n.Name, "--data", f.dev.Folder(n), "--http", n.address()}
-	if n.Name != siteNodeName {
+	if n.ClusterPort != 0 {
 		args = append(args, "--cluster", n.clusterAddress(), "--initial", strings.Join(initial, ","))
 	}
 	if f.options.noRateLimit {

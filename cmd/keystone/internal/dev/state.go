@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,6 +24,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/node/applyfile"
 )
 
 // DefaultData is the default of --data.
@@ -40,12 +43,14 @@ type Cluster struct {
 	Demo      devDemo   `json:"demo"`
 	Site      *devSite  `json:"site,omitempty"`
 
-	Protocols map[string]protocolPorts `json:"protocol_ports,omitempty"` // by the name of the node
+	Protocols     map[string]protocolPorts `json:"protocol_ports,omitempty"` // by the name of the node
+	SeedPasswords map[string]string        `json:"seed_passwords,omitempty"` // of the users from --seed, by folded username
 
-	Path  string
-	lock  *os.File
-	front []net.Listener // on Port
-	site  *devSite       // Site, if it runs this time
+	Path    string
+	lock    *os.File
+	address netip.Addr     // see parseListen
+	front   []net.Listener // on Port
+	site    *devSite       // Site, if it runs this time
 }
 
 type devNode struct {
@@ -97,7 +102,7 @@ func openDev(o devOptions) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Cluster{Path: path}
+	d := &Cluster{Path: path, address: o.listen}
 	if d.lock, err = node.Lock(filepath.Join(path, "dev.lock")); err != nil {
 		return nil, fmt.Errorf("the data folder %s: %w", path, err)
 	}
@@ -159,15 +164,19 @@ func (d *Cluster) prepare(o devOptions) error {
 	}
 	if d.Port == 0 || o.portSet {
 		d.Port = o.port
+		if d.Port == 0 { // --port auto
+			d.Port = d.pickPortRow()
+		}
 		for i := range d.Nodes {
-			d.Nodes[i].Port = o.port + 1 + i
+			d.Nodes[i].Port = d.Port + 1 + i
 		}
 	}
 	if d.isNew() {
 		d.Admin, d.Client, d.Demo = devAdmin{}, devClient{}, devDemo{}
 		d.PublicURL = d.publicURL()
+		d.SeedPasswords = nil
 	}
-	if d.front, err = listenLocal(d.Port); err != nil {
+	if d.front, err = d.listen(d.Port); err != nil {
 		return fmt.Errorf("port %d is in use: choose another one with --port, such as --port %d", d.Port, otherPort(d.Port))
 	}
 	if err := d.prepareSite(o, known); err != nil {
@@ -219,6 +228,9 @@ func (d *Cluster) claimPorts(known bool) error {
 		}
 		if !freeBy(patience, portIsFree, n.address()) {
 			return fmt.Errorf("port %d, which the node %q needs, is in use: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+		}
+		if n.ClusterPort == 0 && len(d.Nodes) == 1 {
+			continue // with a cluster port, a single node would wait for other nodes before it starts
 		}
 		if n.ClusterPort == 0 {
 			n.ClusterPort = d.pickPort()
@@ -309,8 +321,8 @@ func eachNode(ctx context.Context, d *Cluster, nodes []devNode, hope func(contex
 	return nil
 }
 
-// setUp makes the administrator and the demo client where they are missing.
-func (d *Cluster) setUp(ctx context.Context) error {
+// setUp makes the administrator and the demo client where they are missing, and applies the seed file.
+func (d *Cluster) setUp(ctx context.Context, seed *applyfile.File, progress io.Writer) error {
 	operator, err := client.New("unix:" + node.Socket(d.Folder(d.Nodes[0])))
 	if err != nil {
 		return err
@@ -330,6 +342,9 @@ func (d *Cluster) setUp(ctx context.Context) error {
 	}
 	if err := d.registerDemo(ctx, operator, &d.Demo); err != nil {
 		return fmt.Errorf("the demo application was not registered: %w", err)
+	}
+	if err := d.applySeed(ctx, operator.WithRetries(), seed, progress); err != nil {
+		return fmt.Errorf("can't use the seed file: %w", err)
 	}
 	made, err := operator.Health(ctx)
 	if err != nil {

@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -56,7 +57,7 @@ test user keeps its roles and groups in later runs. To start over with a new tes
 	}
 	f := cmd.Flags()
 	data := f.String("data", DefaultData, "data folder of \"keystone dev\"")
-	f.StringVar(&t.user, "user", "test-user", "name of the test user")
+	f.StringVar(&t.user, "user", "test-user", "name of the test user, or of a user from the seed file")
 	f.BoolVar(&t.service, "service", false, "get a service token, which belongs to no user")
 	f.StringSliceVar(&t.audiences, "audience", nil, "audience of the token, which is the service that will accept it; can be repeated (default: "+guideAudience+", and Keystone itself)")
 	f.StringSliceVar(&t.scopes, "scope", nil, "scope that the token has; can be repeated (default: all scopes of the user or client)")
@@ -118,7 +119,7 @@ func (d *Cluster) issueTestToken(ctx context.Context, t testToken) (string, erro
 		}
 		request.EndpointParams.Set("grant_type", iam.GrantPassword)
 		request.EndpointParams.Set("username", t.user)
-		request.EndpointParams.Set("password", d.testPassword())
+		request.EndpointParams.Set("password", cmp.Or(d.SeedPasswords[iam.Fold(t.user)], d.testPassword()))
 	}
 	// The zero transport uses no proxy: the cluster is on this machine.
 	token, err := request.Token(context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: new(http.Transport)}))
@@ -183,20 +184,34 @@ func (d *Cluster) tokenClientSecret() (string, error) {
 	return string(text), err
 }
 
-func (d *Cluster) prepareTestUser(ctx context.Context, operator *client.Client, t testToken) error {
+// testUser returns a user of the seed file or of an earlier call, or creates one.
+func (d *Cluster) testUser(ctx context.Context, operator *client.Client, name string) (api.User, error) {
+	if _, isSeeded := d.SeedPasswords[iam.Fold(name)]; isSeeded {
+		return operator.User(ctx, name)
+	}
 	const mark = "Created by keystone dev token"
+	email := name
+	if !strings.Contains(email, "@") {
+		email += "@example.org"
+	}
 	_, err := operator.CreateUser(ctx, api.CreateUserRequest{
-		Username: t.user, Password: d.testPassword(), Email: t.user + "@example.org", IsVerified: true, ProfileChange: api.ProfileChange{Bio: new(mark)},
+		Username: name, Password: d.testPassword(), Email: email, IsVerified: true, ProfileChange: api.ProfileChange{Bio: new(mark)},
 	})
 	if unlessExists(err) != nil {
-		return err
+		return api.User{}, err
 	}
-	user, err := operator.User(ctx, t.user)
+	user, err := operator.User(ctx, name)
+	if err == nil && user.Bio != mark {
+		err = fmt.Errorf("this command works only with test users that it has created or that come from the seed file, and %q is not one of them. "+
+			"To create a test user, pass a new name to --user", name)
+	}
+	return user, err
+}
+
+func (d *Cluster) prepareTestUser(ctx context.Context, operator *client.Client, t testToken) error {
+	user, err := d.testUser(ctx, operator, t.user)
 	if err != nil {
 		return err
-	}
-	if user.Bio != mark {
-		return fmt.Errorf("this command works only with test users that it has created, and %q is not one of them. To create a test user, pass a new name to --user", t.user)
 	}
 	for _, scope := range t.scopes { // a role for each, so that other test users don't get it
 		role := "test-" + strings.NewReplacer(":", "-", "*", "all").Replace(scope)
