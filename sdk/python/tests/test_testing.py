@@ -1,0 +1,53 @@
+import os
+import re
+import subprocess
+import sys
+import tempfile
+
+import httpx
+import pytest
+from conftest import CHECKOUT, PATIENT, http
+
+from keystone_auth import Introspector
+from keystone_auth.testing import DevServer, DevServerError
+
+PROGRAM = os.environ["KEYSTONE"]
+
+
+def test_the_example_of_the_manual_passes(tmp_path):
+    page = (CHECKOUT / "docs/connect/testing.md").read_text()
+    for name, language in {"test_orders.py": "python", "seed.yaml": "yaml", "pytest.ini": "ini"}.items():
+        (tmp_path / name).write_text(re.search(f"```{language}\n(.*?)```", page, re.DOTALL)[1])
+    (tmp_path / "test_seed.py").write_text("def test_seed(keystone): keystone.run('user', 'show', 'grace')")
+    env = os.environ | {"KEYSTONE_PROGRAM": PROGRAM}
+    subprocess.run([sys.executable, "-m", "pytest", "--quiet"], cwd=tmp_path, env=env, check=True)
+
+
+def test_tokens_have_what_was_asked_for_and_nothing_remains(monkeypatch):
+    monkeypatch.setenv("KEYSTONE_PUBLIC_URL", "http://localhost/of-the-application")
+    with (
+        DevServer(program=PROGRAM, audience="stock") as server,
+        Introspector(**server.introspector_options(), timeout=PATIENT) as tokens,
+    ):
+        first = server.token("ada", scopes="read:stock write:stock", roles=["buyer"], groups="Sales, North")
+        assert tokens.verify(server.token("ada")).scopes == {"read:profile"}
+        assert tokens.verify(server.service_token(scopes=["read:stock"])).scopes == {"read:stock"}
+        assert not tokens.introspect(server.token(audience="billing")).active
+        ada = tokens.verify(first)
+        assert (ada.username, ada.scopes, ada.groups) == ("ada", {"read:stock", "write:stock"}, {"Sales, North"})
+        assert "buyer" in ada.roles
+        assert ada["iss"] == server.url
+        with pytest.raises(DevServerError, match="not one of them"):
+            server.token("admin")
+    assert not server.data.exists()
+    with pytest.raises(httpx.ConnectError):
+        http.get(server.url)
+
+
+def test_a_failed_start_says_why_and_leaves_nothing(tmp_path, monkeypatch):
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+    with pytest.raises(DevServerError, match="KEYSTONE_PROGRAM"):
+        DevServer(program=tmp_path / "missing")
+    with pytest.raises(DevServerError, match=r"missing\.yaml"):
+        DevServer(program=PROGRAM, seed=tmp_path / "missing.yaml")
+    assert not list(tmp_path.iterdir())
