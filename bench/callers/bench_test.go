@@ -197,41 +197,60 @@ func BenchmarkCallerCacheExpress(b *testing.B) {
 }
 
 func benchmarkApp(b *testing.B, framework, interpreter, file string) {
-	s, address := newBed(b), testcluster.FreeAddress(b)
+	s := newBed(b)
+	s.compareRoutes(s.startApp(interpreter, file), framework, 0.85, "the same route without token checks")
+}
+
+const appWorkers = 8
+
+// app is a running application of testdata, with the routes /open and /protected.
+type app struct {
+	url    string
+	tokens []string
+	web    *http.Client
+}
+
+func (s *bed) startApp(program string, arguments ...string) app {
+	address := testcluster.FreeAddress(s.b)
 	_, port, _ := net.SplitHostPort(address)
-	app := exec.CommandContext(b.Context(), interpreter, file)
-	app.Env = append(os.Environ(), "PORT="+port, "KEYSTONE_URLS="+s.urls[0], "KEYSTONE_CLIENT_ID=shop", "KEYSTONE_CLIENT_SECRET="+s.client.ClientSecret, "KEYSTONE_AUDIENCE=shop")
-	app.Stderr = os.Stderr
-	s.must(app.Start())
-	b.Cleanup(func() { _ = app.Wait() }) // it was killed with the context
-	const workers = 8
-	tokens, web := s.tokens(100), &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: workers}}
-	get := func(path string, n int) error {
-		request, err := http.NewRequestWithContext(b.Context(), http.MethodGet, "http://"+address+path, nil)
-		if err != nil {
-			return err
-		}
-		request.Header.Set("Authorization", "Bearer "+tokens[n%len(tokens)])
-		response, err := web.Do(request)
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		if _, err = io.Copy(io.Discard, response.Body); response.StatusCode != http.StatusOK {
-			return fmt.Errorf("%s answers %s", path, response.Status)
-		}
+	process := exec.CommandContext(s.b.Context(), program, arguments...)
+	process.Env = append(os.Environ(), "PORT="+port, "KEYSTONE_URLS="+s.urls[0], "KEYSTONE_CLIENT_ID=shop", "KEYSTONE_CLIENT_SECRET="+s.client.ClientSecret, "KEYSTONE_AUDIENCE=shop")
+	process.Stderr = os.Stderr
+	s.must(process.Start())
+	s.b.Cleanup(func() { _ = process.Wait() }) // it was killed with the context
+	a := app{url: "http://" + address, tokens: s.tokens(100), web: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: appWorkers}}}
+	testwait.Poll(s.b, "the application", func() error { return a.get(s.b.Context(), "/protected", 0) })
+	return a
+}
+
+func (a app) get(ctx context.Context, path string, n int) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, a.url+path, nil)
+	if err != nil {
 		return err
 	}
-	testwait.Poll(b, "the application", func() error { return get("/protected", 0) })
+	request.Header.Set("Authorization", "Bearer "+a.tokens[n%len(a.tokens)])
+	response, err := a.web.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if _, err = io.Copy(io.Discard, response.Body); response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s answers %s", path, response.Status)
+	}
+	return err
+}
+
+func (s *bed) compareRoutes(a app, framework string, target float64, baseline string) {
+	ctx := s.b.Context()
 	requests := func(path string) func() float64 {
-		return func() float64 { return s.rate(workers, func(n int) error { return get(path, n) }) }
+		return func() float64 { return s.rate(appWorkers, func(n int) error { return a.get(ctx, path, n) }) }
 	}
 	for n := range scale(10_000) { // fills the cache, and lets the runtime compile both routes
-		s.must(errors.Join(get("/protected", n), get("/open", n)))
+		s.must(errors.Join(a.get(ctx, "/protected", n), a.get(ctx, "/open", n)))
 	}
 	s.rounds, s.duration = 41, 300*time.Millisecond // the machine's speed drifts by more than the difference that is measured
 	what := "request rate of a protected " + framework + " route that caches token checks (cache lease)"
-	row := benchreport.AtLeast(0.85, "caller-cache-"+strings.ToLower(framework), what, "the same route without token checks")
+	row := benchreport.AtLeast(target, "caller-cache-"+strings.ToLower(framework), what, baseline)
 	s.compare(row, "requests/s", requests("/protected"), requests("/open"))
 }
 
