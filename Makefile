@@ -81,8 +81,14 @@ image: build ## Make the container image as a file in bin/dist, with buildah
 	@$(NEED) buildah
 	deploy/image.sh $(VERSION) bin/dist
 
+.PHONY: sdks
+sdks: need-node ## Pack the SDKs for Python, JavaScript and Java in bin/sdks
+	@$(NEED) jar mvn python3 venv
+	rm -rf bin/sdks
+	deploy/sdks.sh $(VERSION) bin/sdks
+
 # One after the other, so that a small machine can do it. Without the stamp of version control, which depends on how the source was fetched.
-bundle: build ## Make one signed tarball in bin/dist with everything that a site without internet needs
+bundle: build sdks ## Make one signed tarball in bin/dist with everything that a site without internet needs
 	@$(NEED) dpkg-deb ssh-keygen
 	@set -e; for arch in amd64 arm64; do \
 	  echo "building for linux/$$arch"; \
@@ -164,6 +170,7 @@ check-sdks: build need-node ## Lint, build and test the SDKs, and run the guides
 	@$(NEED) git jar jq mvn openssl python3 venv
 	sdk/js/check.sh bin/keystone
 	sdk/python/check.sh bin/keystone
+	sdk/java/check.sh bin/keystone
 	sdk/services/check.sh bin/keystone
 	NO_KEY_ROTATION=1 internal/test/interop/run.sh bin/keystone check-tokens
 	sdk/scenarios/check.sh bin/keystone
@@ -178,7 +185,8 @@ bench: build ## Measure Keystone against the limits of this machine and release 
 BENCH_ROWS = mkdir -p bin/bench/rows && REQUIRE_TOOLS=1 BENCH_REPORT='$(CURDIR)/bin/bench/rows' BENCH_RELEASE=$(VERSION) BENCH_PROGRAM='$(CURDIR)/bin/keystone' \
 	$(GO_TEST) -count=1 -timeout 30m -run '^$$' -bench . -benchtime 1x ./bench/$(1) $(BENCH_ARGS)
 
-bench-callers: need-go need-node ## Measure token checks under a cache lease in Go, FastAPI and Express, and what such callers cost a node
+bench-callers: build need-node ## Measure token checks under a cache lease in each SDK, what such callers cost a node, and the pytest fixture
+	@$(NEED) jar mvn python3 venv
 	npm ci --prefix sdk/js
 	$(call BENCH_ROWS,callers)
 

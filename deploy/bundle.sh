@@ -1,7 +1,7 @@
 #!/bin/sh
 # Packs everything that a site without internet needs into one tarball: see deploy/BUNDLE.md, which is its front page.
-# The programs and the tool that lists what is in them were built before: make bundle.
-# The same commit and the same version of Go make the same bytes.
+# The programs, the tool that lists what is in them and the SDKs were built before: make bundle.
+# The same commit and the same versions of the build tools make the same bytes.
 #
 #   deploy/bundle.sh VERSION FOLDER [BIN]
 set -eu
@@ -23,6 +23,8 @@ for arch in amd64 arm64; do
 	"$bin/cyclonedx-gomod" bin -json -std -noserial -notimestamp -version "$version" \
 		-output "$tree/sbom/keystone-linux-$arch.cdx.json" "$bin/linux-$arch/keystone" 2> /dev/null
 done
+
+cp -R "$bin/sdks" "$tree/sdks"
 
 # The files keep their places, so that what the documents say of them is right here too.
 cp Dockerfile docker-compose.yml "$tree"

@@ -143,7 +143,7 @@ func TestBundleIsReproducible(t *testing.T) {
 	bin, scripts := t.TempDir(), map[string]string{
 		"keystone":             `if [ "$1" = docs ]; then mkdir -p "$2" && echo page > "$2/index.html"; fi; echo $*`,
 		"cyclonedx-gomod":      `while [ "$1" != -output ]; do shift; done; echo {} > "$2"`,
-		"linux-amd64/keystone": "one", "linux-arm64/keystone": "other",
+		"linux-amd64/keystone": "one", "linux-arm64/keystone": "other", "sdks/keystone-java-v1.jar": "jar",
 	}
 	for name, text := range scripts {
 		file := filepath.Join(bin, name)
@@ -169,6 +169,9 @@ func TestBundleIsReproducible(t *testing.T) {
 	}
 	if read(t, made[0]) != read(t, made[1]) {
 		t.Errorf("two bundles of the same differ: diffoscope %s %s", made[0], made[1])
+	}
+	if !strings.Contains(run(t, "tar", "-xOzf", made[0], "keystone-v1-bundle/SHA256SUMS"), " sdks/keystone-java-v1.jar\n") {
+		t.Error("the bundle lacks the SDKs")
 	}
 	signed(t, made[0])
 }

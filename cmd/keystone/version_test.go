@@ -12,6 +12,9 @@ func TestOneVersionNumber(t *testing.T) {
 		"deploy/helm/keystone/Chart.yaml": "\nversion: " + version + "\nappVersion: \"" + version + "\"\n",
 		"deploy/kubernetes/keystone.yaml": `image: "keystone:` + version + `"`,
 		"docker-compose.yml":              "image: keystone:" + version + "\n",
+		"sdk/java/pom.xml":                "\n  <version>" + version + "</version>\n",
+		"sdk/js/package.json":             `"version": "` + version + `"`,
+		"sdk/python/pyproject.toml":       "\nversion = \"" + version + "\"\n",
 	} {
 		if text, err := os.ReadFile("../../" + file); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s does not say %q: %v", file, want, err)

@@ -1,6 +1,6 @@
 #!/bin/sh
-# check.sh KEYSTONE: builds a service with each of the packages for Go, JavaScript and Python, outside the checkout, and runs the
-# scenarios with them. Run sdk/js/check.sh first, which installs Express.
+# check.sh KEYSTONE: builds a service with each of the packages for Go, Java, JavaScript and Python, outside the checkout, and runs
+# the scenarios with them. Run sdk/js/check.sh and sdk/java/check.sh first, which fetch Express and Spring Boot.
 set -eu
 KEYSTONE=$(realpath "${1:?usage: check.sh KEYSTONE}")
 here=$(cd "$(dirname "$0")" && pwd)
@@ -9,7 +9,8 @@ trap 'rm -rf "$SERVICES"' EXIT
 PYTHON=$("$here/../python/env.sh")
 export KEYSTONE SERVICES PYTHON
 cd "$SERVICES"
-mkdir go js python
+mkdir go java js python
+"$here/../../deploy/sdks.sh" 1.2.3-check sdks
 
 cp "$here/service.go.txt" go/main.go
 eval "$("$here/../../internal/test/interop/goproxy.sh" "$SERVICES/proxy")"
@@ -17,10 +18,14 @@ eval "$("$here/../../internal/test/interop/goproxy.sh" "$SERVICES/proxy")"
   { cat go.log >&2; exit 1; }
 
 cp "$here/service.mjs" js
-(cd js && echo '{}' >package.json && npm install --silent --offline --no-audit --no-fund "./$(npm pack --silent "$here/../js")")
+(cd js && echo '{}' >package.json && npm install --silent --offline --no-audit --no-fund ../sdks/keystone-auth-sdk-1.2.3-check.tgz)
 ln -s "$here/../js/node_modules/express" js/node_modules/
 
 cp "$here/service.py" python
-"$PYTHON" -m pip install --quiet --disable-pip-version-check --no-deps --no-compile --target python "$here/../python"
+"$PYTHON" -m pip install --quiet --disable-pip-version-check --no-deps --no-compile --target python sdks/keystone_auth-1.2.3+check-py3-none-any.whl
+
+cp -R "$here/../java/target/dependency" java/lib
+cp sdks/keystone-java-1.2.3-check.jar java/lib
+javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -cp 'java/lib/*' -d java "$here/Service.java"
 
 node --test-reporter=spec "$here/scenarios.mjs"
