@@ -71,12 +71,12 @@ class RealNodeTest {
     while (command("authority export").redirectOutput(root.toFile()).start().waitFor() != 0) {
       Thread.sleep(200);
     }
-    Duration patience = Duration.ofMinutes(1);
-    Nodes nodes = new Nodes(List.of(url), patience, Certificates.trusting(root));
-    var request = Nodes.post(url + "/oauth2/token", "application/x-www-form-urlencoded",
-        "grant_type=client_credentials&scope=admin:orders");
-    token = Credentials.ofSecret(nodes, "orders", secret)
-        .send(url, request, Deadline.after(patience)).result().get("access_token").asText();
+    Nodes nodes = new Nodes(List.of(url), Duration.ofMinutes(2), Certificates.trusting(root));
+    String form = "grant_type=client_credentials&scope=admin:orders";
+    token = nodes.askAny((base, deadline) -> {
+      var request = Nodes.post(base + "/oauth2/token", "application/x-www-form-urlencoded", form);
+      return Credentials.ofSecret(nodes, "orders", secret).send(base, request, deadline).result();
+    }).get("access_token").asText();
   }
 
   @AfterAll
