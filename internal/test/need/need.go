@@ -34,7 +34,7 @@ func Missing(t testing.TB, format string, args ...any) {
 // another program call it, so that tests need not.
 func FullRun(t testing.TB, because string) {
 	t.Helper()
-	if testing.Short() {
+	if _, isBenchmark := t.(*testing.B); testing.Short() && !isBenchmark { // for a benchmark, -short asks for a small run
 		t.Skipf("only make test-all runs this test, because it %s", because)
 	}
 }
