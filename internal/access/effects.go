@@ -56,19 +56,19 @@ var actionEffects = map[Action]actionEffect{
 	ImportSuperusers:    {effect: iam.Gives},
 	SettleSuspendedKeys: {effect: iam.Gives},
 
-	CreateSetupLink:   {iam.Gives, endsWithAppointment},
+	CreateSetupLink:   {iam.Gives, accountEndsWithAppointment},
 	CreateSetupCode:   {iam.Gives, endsWithAppointment},
 	CreateOneTimeCode: {iam.Gives, endsWithAppointment},
 	InviteMembers:     {iam.Gives, endsWithAppointment},
 	AddMembers:        {iam.Gives, endsWithAppointment},
 	ChangeSuperuser:   {iam.Gives, endsWithAppointment},
 	EnableUser:        {iam.Gives, restoresAccessOfOther},
-	ExtendUser:        {iam.Gives, restoresAccessOfOther},
+	ExtendUser:        {iam.Gives, extendsNoAccountForGood},
 	UnlockUser:        {iam.Gives, restoresAccessOfOther},
 	UnblockUser:       {iam.Gives, restoresAccessOfOther},
 	RemoveFactors:     {iam.Gives, restoresAccessOfOther},
-	CreateUser:        {iam.Gives, choosesNoPassword},
-	AdministerUser:    {iam.Gives, changesNoOwnClaim},
+	CreateUser:        {iam.Gives, leavesNoWayIn},
+	AdministerUser:    {iam.Gives, givesNothingToUser},
 	UpdateClient:      {iam.Gives, givesNothingToClient},
 	DeleteClient:      {iam.Gives, staysDeleted},
 	CreateGroup:       {iam.Gives, staysEmpty},
@@ -78,13 +78,37 @@ var actionEffects = map[Action]actionEffect{
 // Effect returns what the action can do to people's access, and 0 if it is not classified.
 func (a Action) Effect() iam.Effect { return actionEffects[a].effect }
 
-// endsWithAppointment is for actions with a limit of their own. Links and codes work only while their maker could make them, and
+// endsWithAppointment is for actions with a limit of their own. Codes open no account alone, and end with their maker's rights.
 // guardtemporary.go limits the memberships by which the actor could gain anything.
 func endsWithAppointment(*Actor, Target) bool { return true }
 
 func restoresAccessOfOther(a *Actor, t Target) bool { return !a.is(t.user) }
 
-func choosesNoPassword(_ *Actor, t Target) bool { return t.nextUser.PasswordHash == iam.UnusableHash }
+// accountEndsWithAppointment is for actions by which the actor could take the account over, as by using its link themselves.
+func accountEndsWithAppointment(a *Actor, t Target) bool {
+	return a.cannotOutlast(a.holds.Scopes, t.nextUser.ExpiresAt) == nil
+}
+
+// extendsNoAccountForGood keeps the actor from first taking over an account that ends, and then extending it.
+func extendsNoAccountForGood(a *Actor, t Target) bool {
+	extendsAccount := iam.EndsLater(t.nextUser.ExpiresAt, t.user.ExpiresAt)
+	return !a.is(t.user) && (!extendsAccount || accountEndsWithAppointment(a, t))
+}
+
+// leavesNoWayIn is for a new account. Its mailbox, or its identity at a provider, could be the actor's own.
+func leavesNoWayIn(a *Actor, t Target) bool {
+	u := t.nextUser
+	canBeClaimed := u.Email != "" || u.Phone != "" || u.ExternalID != "" || u.DirectoryName != ""
+	return u.PasswordHash == iam.UnusableHash && (!canBeClaimed || accountEndsWithAppointment(a, t))
+}
+
+// userFieldsWithOwnRule give access, and are judged by userEffects, givenToUserEnds or changesNoOwnClaim.
+var userFieldsWithOwnRule = []string{"username", "email", "is_active", "expires_at", "is_superuser", "roles", "groups", "memberships", "attributes"}
+
+func givesNothingToUser(a *Actor, t Target) bool {
+	changed := iam.Without(iam.UserFields.Differences(&t.user, &t.nextUser), userFieldsWithOwnRule)
+	return len(iam.UserFields.Giving(&t.user, &t.nextUser, changed)) == 0 && changesNoOwnClaim(a, t)
+}
 
 // changesNoOwnClaim compares the whole row, because applications may grant access by any attribute. The fields that it leaves out have
 // their own checks.
@@ -141,8 +165,11 @@ func (a *Actor) cannotGiveForGood(rule actionRule, t Target) *obstacle {
 		return nil
 	}
 	o := outlastsAppointment()
-	if rule.action == SetPassword || rule.action == CreateUser {
-		o.remedy += " Or leave out the password, and give the person a link with \"keystone user invite\"."
+	if rule.action == CreateUser {
+		o.remedy += " Or create the account without a password, and let it expire no later than your permission."
+	}
+	if rule.action == AdministerUser {
+		o.verb = "make this change to %s"
 	}
 	return o
 }

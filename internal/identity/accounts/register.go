@@ -119,6 +119,8 @@ func (s *Service) mayCreate(by iam.Permissions, n NewUser, u iam.User) error {
 		}
 		return nil
 	}
+	u.Email = n.Email
+	u.ExpiresAt = n.ExpiresAt
 	if n.WithoutPassword {
 		u.PasswordHash = iam.UnusableHash
 	}

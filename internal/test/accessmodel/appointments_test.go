@@ -38,7 +38,7 @@ func TestExpiredAppointments(t *testing.T) {
 				return
 			}
 			a.must(nil, err)
-			if a.takenOver != "" && name != "create link" { // a link ends with the appointment, as the model test of fsm checks
+			if a.takenOver != "" {
 				rt.Fatalf("%s: they can go on acting as %s", name, a.takenOver)
 			}
 			after := a.look()
