@@ -123,6 +123,8 @@ type AccessLoss struct {
 	SignIn int `json:"sign_in,omitzero"`
 	// How many of these people are only suspended, so that their API keys and device passwords return if you undo the change in time.
 	Suspended int `json:"suspended,omitzero"`
+	// How many of the device passwords work again if you undo the change within 30 days.
+	SuspendedDevicePasswords int `json:"suspended_device_passwords,omitzero"`
 	// How many personal API keys stop working.
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.

@@ -90,6 +90,8 @@ type GroupMember struct {
 	Email    string `json:"email"`
 	FullName string `json:"full_name"`
 	IsActive bool   `json:"is_active"`
+	// Why the person has no access, such as `user_disabled` or `user_suspended`. Absent if they have access.
+	NoAccess string `json:"no_access,omitzero"`
 	MembershipTerms
 }
 

@@ -23,6 +23,7 @@ type UserQuery struct {
 	Number, PerPage          int
 
 	Invited, HasPassword, HasSecondFactor *bool
+	HasAccess, Suspended                  *bool
 }
 
 func (q UserQuery) encode() string {
@@ -33,7 +34,7 @@ func (q UserQuery) encode() string {
 		}
 	}
 	for name, flag := range map[string]*bool{
-		"is_active": q.Active, "is_verified": q.Verified, "is_locked": q.Locked,
+		"is_active": q.Active, "is_verified": q.Verified, "is_locked": q.Locked, "has_access": q.HasAccess, "is_suspended": q.Suspended,
 		"is_invited": q.Invited, "has_password": q.HasPassword, "has_second_factor": q.HasSecondFactor,
 	} {
 		if flag != nil {

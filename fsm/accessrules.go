@@ -66,6 +66,7 @@ func checkRoleUnused(tx *store.Tx, id iam.ID) error {
 // withdrawApplications ends a user's access to the applications that they lose by a change of roles or groups. It is called for every such
 // change, even one that only adds.
 func withdrawApplications(tx *store.Tx, m Meta, old, u iam.User) {
+	doubtKeys(tx, m, old, u)
 	keepChangedAccess(tx, m, accessOfUser(old), accessOfUser(u))
 	same := !lacks(u.Roles, old.Roles) && !lacks(u.Groups, old.Groups) && slices.Equal(old.Memberships, u.Memberships)
 	if same || len(tx.ClientsNaming(iam.ID{}, 1)) == 0 {
@@ -97,7 +98,8 @@ func closeApplications(tx *store.Tx, m Meta, user iam.ID, closed []iam.Client) {
 // signOutOf ends a user's sessions and API keys at the clients. It also notifies clients that are recorded only in a browser session.
 func signOutOf(tx *store.Tx, m Meta, user iam.ID, clients []iam.Client) {
 	removeAPIKeys(tx, user, func(k iam.APIKey) bool {
-		return slices.ContainsFunc(clients, func(c iam.Client) bool { return c.ClientID == k.ClientID })
+		spared := m.inferred && k.InDoubtSince != 0
+		return !spared && slices.ContainsFunc(clients, func(c iam.Client) bool { return c.ClientID == k.ClientID })
 	})
 	for _, s := range tx.SessionsOf(user, MaxSessions+1) {
 		if slices.ContainsFunc(clients, func(c iam.Client) bool { return c.ClientID == s.ClientID }) {

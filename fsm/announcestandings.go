@@ -62,8 +62,12 @@ func markProviders(tx *store.Tx, before *store.Reader, u iam.User) {
 		p, _ := before.Provider(l.Provider)
 		return p.Kind != iam.ProviderLDAP
 	}
+	isPasskey := func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey }
 	hasNothing := iam.Unusable(u.PasswordHash) && len(tx.LinksOf(u.ID)) == 0
 	set(&marks.LostProvider, hasNothing && (marks.LostProvider || slices.ContainsFunc(before.LinksOf(u.ID), isUpstream)))
+	if hasNothing && slices.ContainsFunc(before.FactorsOf(u.ID), isPasskey) && !slices.ContainsFunc(tx.FactorsOf(u.ID), isPasskey) {
+		set(&marks.LostPasskey, true)
+	}
 	set(&marks.Unvouched, access.StatusAtProviders(&tx.Reader, u) != access.Admitted)
 }
 

@@ -173,6 +173,7 @@ func (c *RecordKeyUse) apply(tx *store.Tx, m Meta) (any, error) {
 		if k, ok := tx.APIKey(u.ID); ok && u.Last > k.LastUsed {
 			k.LastUsed = min(u.Last, m.At)
 			tx.PutAPIKey(k)
+			endDoubtOfUsedKey(tx, m, k)
 			noteOwnerActive(tx, m, k)
 		}
 	}

@@ -71,6 +71,8 @@ type Meta struct {
 	later bool
 	// cause is why sessions end, where that is worth telling; see iam.EndedSession.
 	cause iam.Cause
+	// inferred says that nobody is known to have decided a loss of roles or groups; see doubtKeys.
+	inferred bool
 }
 
 func (m Meta) because(cause iam.Cause) Meta {

@@ -37,6 +37,7 @@ func (c *RecordDeviceSignIn) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	k.LastUsed = m.At
 	tx.PutAPIKey(k)
+	endDoubtOfUsedKey(tx, m, k)
 	noteOwnerActive(tx, m, k)
 	tx.AppendAudit(iam.AuditEntry{
 		At: m.At, Type: SignedInWithoutSession, Actor: u.ID.String(), Target: u.ID.String(), Result: iam.AuditSuccess, Reason: string(iam.TypeDevicePassword),

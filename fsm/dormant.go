@@ -32,11 +32,12 @@ func (f feeding) removeFedUser(u iam.User) error {
 			d.PasswordMaker = made.Maker
 		}
 	}
+	f.keepKeysDormant(u, &d)
 	if err := removeUser(tx, m, u); err != nil {
 		return err
 	}
 	mayNeedCode := m.Has(ruleRecoveryEndsCredentials) && (d.AwaitsFactor || len(d.Row.Passkeys) > 0)
-	if d.Row.ID == u.ID && (mayNeedCode || u.SitePassword || len(d.Factors) > 0 || len(d.SSHKeys) > 0 || d.LockedUntil != 0) {
+	if d.Row.ID == u.ID && (mayNeedCode || u.SitePassword || len(d.Factors)+len(d.SSHKeys)+len(d.Keys) > 0 || d.LockedUntil != 0) {
 		tx.PutDormantAccount(d)
 	}
 	return nil
@@ -88,6 +89,9 @@ func (f feeding) welcomeBack(u *iam.User, is iam.FedRow) {
 		}
 		returned = append(returned, "+ssh_keys")
 	}
+	if f.returnKeys(*u, d, is) {
+		returned = append(returned, "+api_keys")
+	}
 	granted(tx, m, "user.site_credentials_returned", u.ID.String(), returned)
 }
 
@@ -97,10 +101,11 @@ func (f feeding) keepClientDormant(c iam.Client) {
 	d := iam.DormantAccount{Row: iam.FedRow{Kind: iam.FedKindClient, ID: c.ID}, LockedDown: c.SiteLock != 0, Index: f.m.Index, ExpiresAt: f.m.At.Add(iam.DormantTime)}
 	was, _ := f.tx.FedRow(iam.FedKindClient, c.ID)
 	d.Row.Secrets = was.Secrets
+	f.keepClientKeysDormant(c, was, &d)
 	if isSecretDigest(c.SecretDigest) {
 		d.SecretDigest, d.SealedSecret = c.SecretDigest, c.SealedSecret
 	}
-	if f.m.Version >= iam.SiteCredentialsSince && !center.Begun.Retired && (d.LockedDown || d.SecretDigest != nil) {
+	if f.m.Version >= iam.SiteCredentialsSince && !center.Begun.Retired && (d.LockedDown || d.SecretDigest != nil || d.KeysFrom != 0) {
 		f.tx.PutDormantAccount(d)
 	}
 }
@@ -118,6 +123,7 @@ func (f feeding) welcomeClientBack(c *iam.Client, is iam.FedRow) {
 		c.SecretDigest, c.SealedSecret = d.SecretDigest, d.SealedSecret
 	}
 	f.endLockedDownSecrets(c, d.Row, is)
+	f.returnClientKeys(*c, d, is)
 }
 
 // endLockedDownSecrets ends the secrets that the site gave a client, if the center has locked the client down between two feeds.

@@ -110,7 +110,7 @@ func (c *StageFeed) needsVersion() uint64 {
 		if change.Client != nil {
 			needed = max(needed, clientNeeds(change.Client.Client))
 		}
-		if change.User != nil && change.User.Suspended {
+		if change.User != nil && (change.User.Suspended || change.User.Losses != iam.MembershipLosses{}) {
 			needed = max(needed, iam.SuspensionsSince)
 		}
 	}

@@ -31,6 +31,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 		row.Passkeys = nil
 	}
 	memo.Sessions, memo.Factors, memo.Ends, memo.PasswordChangedAt = row.Sessions, row.Factors, row.Ends, row.PasswordChangedAt
+	memo.Losses = row.Losses
 	for _, p := range row.Passkeys {
 		memo.Passkeys = append(memo.Passkeys, p.ID)
 	}
@@ -52,7 +53,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	f.putPasskeys(u.ID, row.Passkeys, was.Passkeys)
 	f.putSSHKeys(row.SSHKeys, was, *memo)
 	if exists {
-		withdrawApplications(tx, m, old, u)
+		f.followLosses(old, u, was.Losses, row.Losses)
 		grantedToUser(tx, m, old, u)
 	}
 	if row.Reviewed {

@@ -91,11 +91,12 @@ func (maker credentialMaker) record(tx *store.Tx, m Meta, before *store.Reader, 
 	for _, made := range recorded {
 		switch i := slices.IndexFunc(is, func(c access.Credential) bool { return c.ID == made.ID }); {
 		case i >= 0 && !isNew(is[i]):
+		case i >= 0 && m.Has(ruleKeysOutlastDoubt) && !slices.Contains(before.MadeFor(owner), made) && isKey(made): // see returnKeys
 		case i >= 0 && maker.byPassword && !made.Maker.IsZero() && m.At.Sub(made.At) < passwordReviewTime:
 			made.EndsWithMaker = false // it is usually the owner's, so a lock-down only lists it
 			tx.PutMade(made)
 		default:
-			tx.DeleteMade(made)
+			forgetMaker(tx, m, made)
 			passOnHelpDeskMaker(tx, m, made)
 		}
 	}
@@ -162,15 +163,25 @@ func endPassword(tx *store.Tx, m Meta, c access.Credential) {
 	granted(tx, m, "password.removed", c.Owner.String(), []string{makerLockedDown})
 }
 
+// forgetMaker deletes the record of a credential that has ended. A key for a dormant client goes with it, or it would return without a maker.
+func forgetMaker(tx *store.Tx, m Meta, made iam.MadeCredential) {
+	tx.DeleteMade(made)
+	if m.Has(ruleKeysOutlastDoubt) && isKey(made) && made.EndsWithMaker {
+		removeAPIKeys(tx, made.Owner, func(k iam.APIKey) bool { return k.ID == made.ID })
+	}
+}
+
+func isKey(made iam.MadeCredential) bool {
+	return made.Type == iam.TypeAPIKey || made.Type == iam.TypeDevicePassword
+}
+
 // ownerOutranksMaker is in the reason of the audit entry about a key that endOutgrownKeys has ended.
 const ownerOutranksMaker = "owner_outranks_maker"
 
 // endOutgrownKeys ends the API keys that others have made for a user who has now got a role, a group or an attribute that the maker
 // could not give. Otherwise a help desk could make a key for everybody, and wait until somebody joins Finance.
 func endOutgrownKeys(tx *store.Tx, m Meta, before *store.Reader, user iam.ID) {
-	keys := slices.DeleteFunc(tx.MadeFor(user), func(made iam.MadeCredential) bool {
-		return made.Type != iam.TypeAPIKey && made.Type != iam.TypeDevicePassword
-	})
+	keys := slices.DeleteFunc(tx.MadeFor(user), func(made iam.MadeCredential) bool { return !isKey(made) })
 	if len(keys) == 0 {
 		return
 	}
@@ -204,7 +215,7 @@ func endMadeCredentials(tx *store.Tx, m Meta, maker iam.ID, begun int) {
 		if c, exists := access.FindMade(trustedMoment(tx, m), made); exists {
 			endings[made.Type](tx, m, c)
 		}
-		tx.DeleteMade(made)
+		forgetMaker(tx, m, made)
 	}
 	marks := tx.RuleMarks(maker) // ends at once the links that are left, and those from before command version 5
 	marks.SetupLinks = m.Index

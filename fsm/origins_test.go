@@ -36,8 +36,10 @@ func TestRecoveryGoesByTheMakersFormerRights(t *testing.T) {
 		for _, protected := range []bool{false, true} {
 			m := peopled(t)
 			m.hireStaff()
+			m.editUser(bob, false, func(u *iam.User) { u.ExpiresAt = m.now.Add(time.Minute) }) // or the appointee could make no link
 			m.doAs(c.maker.String(), &IssueSetupLink{User: bob, Maker: c.maker, Digest: digest(9), Seconds: 600})
 			m.do(&RedeemSetupLink{User: bob, Digest: digest(9), Password: &NewPassword{Hash: "chosen", OldHash: "hash"}})
+			m.editUser(bob, false, func(u *iam.User) { u.ExpiresAt = 0 })
 			m.write(func(tx *store.Tx, _ Meta) {
 				tx.PutFactor(iam.Factor{User: bob, ID: id('f', 1), Kind: iam.FactorPasskey, CreatedAt: m.now})
 			})

@@ -21,7 +21,7 @@ func applyWithSites(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 	refusal := tx.Inspect(func() { value, err = applyAndFollow(tx, m, cmd) }, func(before *store.Reader, changes []store.Change) error {
 		for _, c := range changes {
 			if !isSite {
-				noteWithdrawal(tx, m, before, c)
+				noteWithdrawal(tx, m, cmd, before, c)
 				noteNarrowing(tx, m, before, c)
 				noteAccountReset(tx, m, cmd, before, c)
 				noteUnvettedJoin(tx, m, cmd, before, c)
@@ -111,7 +111,7 @@ func withdrawalLifetime(m Meta) time.Duration {
 }
 
 // noteWithdrawal writes an iam.Withdrawal if a change takes anything that sites may have.
-func noteWithdrawal(tx *store.Tx, m Meta, before *store.Reader, c store.Change) {
+func noteWithdrawal(tx *store.Tx, m Meta, cmd Command, before *store.Reader, c store.Change) {
 	if r, ok := c.Row.(iam.Revocation); ok && r.Kind == iam.RevokedUser && !c.Deleted {
 		if user, err := iam.ParseID(r.Subject); err == nil && !wasJustSuspended(tx, m, before, user) {
 			noteSignOut(tx, m, user)
@@ -124,6 +124,9 @@ func noteWithdrawal(tx *store.Tx, m Meta, before *store.Reader, c store.Change) 
 	}
 	noteDeletedName(tx, m, c)
 	withdrawFromSites(tx, m, subject, func(w *iam.Withdrawal) {
+		if u, isUser := c.Row.(iam.User); isUser {
+			noteLostMemberships(m, cmd, before, u, &w.Losses)
+		}
 		if _, isFactor := c.Row.(iam.Factor); c.Deleted && !isFactor {
 			w.ExpiresAt = m.At.Add(withdrawalLifetime(m))
 		}

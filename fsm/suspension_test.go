@@ -12,20 +12,21 @@ import (
 func (m *machine) lastingKeyWorks(user iam.ID) (works bool) {
 	m.view(func(r *store.Reader) {
 		k, exists := r.APIKey(user)
-		works = exists && access.AdmitAPIKey(m.latest(r), k) == nil
+		works = exists && !access.APIKeyEnded(m.latest(r), k) && access.AdmitAPIKey(m.latest(r), k) == nil
 	})
 	return works
 }
 
-func TestWhatEndsASuspendedKey(t *testing.T) {
-	passDays := func(days int) func(*machine) {
-		return func(m *machine) {
-			for range 2 * days {
-				m.wait(12 * time.Hour)
-				m.do(&Expire{Most: 1})
-			}
+func passDays(days int) func(*machine) {
+	return func(m *machine) {
+		for range 2 * days {
+			m.wait(12 * time.Hour)
+			m.do(&Expire{Most: 1})
 		}
 	}
+}
+
+func TestWhatEndsASuspendedKey(t *testing.T) {
 	for name, c := range map[string]struct {
 		meanwhile func(*machine)
 		returns   bool

@@ -176,6 +176,8 @@ type UpdateUser struct {
 	Source    iam.MembershipSource `cbor:"360,keyasint,omitempty"` // as in CreateUser
 	// Resume lifts the suspension by an import, which may never run again.
 	Resume bool `cbor:"1180,keyasint,omitempty"`
+	// Inferred says that the user loses roles or groups only because their provider no longer shows these groups.
+	Inferred bool `cbor:"1190,keyasint,omitempty"`
 }
 
 // Kind implements Command.
@@ -186,7 +188,7 @@ func (*UpdateUser) Revokes() bool { return true }
 
 // needsVersion has the same purpose as CreateUser.needsVersion.
 func (c *UpdateUser) needsVersion() uint64 {
-	return max(withField(c.User.Extended(), 2), withField(c.Owner != nil, 4), withField(c.Resume, iam.SuspensionsSince),
+	return max(withField(c.User.Extended(), 2), withField(c.Owner != nil, 4), withField(c.Resume || c.Inferred, iam.SuspensionsSince),
 		provisioned(c.User), accountFields(c.User), membershipFields(c.User, c.Source))
 }
 
@@ -250,6 +252,7 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 		withdrawMailbox(tx, m, u.ID, iam.ID{})
 	}
 	tx.PutUser(u)
+	m.inferred = c.Inferred
 	withdrawApplications(tx, m, old, u)
 	grantedToUser(tx, m, old, u)
 	return u, nil

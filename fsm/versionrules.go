@@ -37,6 +37,10 @@ const (
 // ruleDoubtSuspends: a person whose entry in another system is missing or unreadable is suspended, and keeps their lasting credentials.
 const ruleDoubtSuspends versionRule = 7
 
+// ruleKeysOutlastDoubt: API keys and device passwords return after an inferred loss of a role or group, and with a person or a client that
+// returns to a site.
+const ruleKeysOutlastDoubt versionRule = 7
+
 // ruleLossesAreAnnounced: every lost session and every change of a person's standing gets an audit entry, from which signals are made.
 // Applications get logout tokens for swept sessions too, and after their own deletion.
 const ruleLossesAreAnnounced versionRule = 7

@@ -106,3 +106,31 @@ func TestRefusedRowChangesNoAttribute(t *testing.T) {
 		t.Errorf("after the correction: %+v", u)
 	}
 }
+
+func TestListsShowASuspension(t *testing.T) {
+	s := newStack(t)
+	send := func(date, totals string) {
+		s.upload(fileOf("people.csv", "username,email,is_verified,expires_at\nsusi,susi@example.org,yes,"+date+"\n"), totals)
+	}
+	send("2999-12-31", "user +1 ~0 =0 !0")
+	s.asOperator(post("/admin/groups", `{"name":"Crew"}`), patch("/admin/groups/Crew/members", `{"add":["susi"]}`))
+	send("12/31/2999", "user +0 ~0 =0 !1")
+	admin := s.admin.AccessToken
+	for query, want := range map[string]int{"is_active=true": 1, "has_access=true": 0, "has_access=false": 1, "is_suspended=true": 1, "is_suspended=false": 0} {
+		if got := get[api.Users](s, fetch("/admin/users?search=susi&"+query).as(admin)); got.Total != want {
+			t.Errorf("%s finds %d users", query, got.Total)
+		}
+	}
+	member := get[api.GroupMembers](s, fetch("/admin/groups/Crew/members").as(admin)).Members[0]
+	if !member.IsActive || member.NoAccess != "user_suspended" {
+		t.Errorf("the member is %+v", member)
+	}
+	read := call{method: "GET", path: "/scim/v2/Users/" + member.ID}.as(admin)
+	writeBack := call{method: "PUT", path: read.path, json: string(s.do(s.public, read).body)}.as(admin)
+	suspended := []string{`"active":true`, `"noAccess":"user_suspended"`}
+	s.run([]scenario{
+		{"SCIM", read, 200, suspended, nil},
+		{"writing it back decides nothing", writeBack, 200, suspended, nil},
+		{"the extension", call{method: "GET", path: "/scim/v2/Schemas"}.as(admin), 200, []string{`"noAccess"`}, nil},
+	})
+}

@@ -72,6 +72,9 @@ var sealedTables = []sealedTable{
 		for i := range d.Factors {
 			all = append(all, SealedValue{Kind: iam.SecretAuthenticatorApp, Spare: true}.in(&d.Factors[i].Seed))
 		}
+		for i := range d.Keys {
+			all = append(all, SealedValue{Kind: iam.SecretWiFiPassword, Spare: true}.in(&d.Keys[i].NTHash))
+		}
 		return all
 	}).perUser(),
 	withSealed(&factors, func(f *iam.Factor) []SealedValue {

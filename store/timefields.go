@@ -31,7 +31,7 @@ var timeFields = map[string]timeKind{
 
 	"MadeCredential.At": byClock, "MadeCredential.ExpiresAt": chosen, // so that the row lasts at least as long as its credential
 
-	"APIKey.ExpiresAt": perRow, "APIKey.CreatedAt": byClock, "APIKey.LastUsed": byClock,
+	"APIKey.ExpiresAt": perRow, "APIKey.CreatedAt": byClock, "APIKey.LastUsed": byClock, "APIKey.InDoubtSince": byClock,
 	"Client.PreviousUntil": perRow, "Client.CreatedAt": byClock, "Client.UpdatedAt": byClock, "Client.LastUsed": byClock,
 	"Client.CacheLeaseSuspendedUntil": byClock,
 	"Consent.ExpiresAt":               perRow, "Consent.GivenAt": byClock,

@@ -200,7 +200,15 @@ func (a *API) groupMembers(ctx context.Context, x *engine.Exchange, _ engine.Not
 		}
 		out.Members = engine.Each(ids, func(id iam.ID) api.GroupMember {
 			u, _ := r.User(id)
-			return api.GroupMember{ID: id.String(), Username: u.Username, Email: u.Email, FullName: listedName(u), IsActive: u.Active, MembershipTerms: render.MembershipTerms(r, u, g.ID)}
+			return api.GroupMember{
+				ID:              id.String(),
+				Username:        u.Username,
+				Email:           u.Email,
+				FullName:        listedName(u),
+				IsActive:        u.ShownAsActive(),
+				NoAccess:        access.WhyNoAccess(r, u, x.Now),
+				MembershipTerms: render.MembershipTerms(r, u, g.ID),
+			}
 		})
 		return nil
 	})

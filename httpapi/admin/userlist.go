@@ -69,6 +69,8 @@ func userQuery(x *engine.Exchange, q *engine.List) (accounts.UserQuery, error) {
 		into **bool
 	}{
 		{"is_active", &find.Active},
+		{"has_access", &find.HasAccess},
+		{"is_suspended", &find.Suspended},
 		{"is_verified", &find.Verified},
 		{"is_locked", &find.Locked},
 		{"is_invited", &find.Invited},

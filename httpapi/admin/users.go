@@ -26,7 +26,9 @@ func (a *API) userRoutes() []engine.Route {
 				Tag: "Users", Summary: "List users", ID: "listUsers", Success: "One page of users.", Sorts: []string{"created_at", "username", "email", "last_login"}, Query: []engine.Parameter{
 					{Name: "role", Text: "Only users who have this role, directly or through a group.", Schema: isText},
 					{Name: "group", Text: "Only members of the group with this name, including members of its nested groups.", Schema: isText},
-					{Name: "is_active", Text: "Only active users (`true`) or only disabled users (`false`).", Schema: isTrue},
+					{Name: "is_active", Text: "Only enabled users (`true`) or only disabled users (`false`). An enabled user may still have no access.", Schema: isTrue},
+					{Name: "has_access", Text: "Only users who have access (`true`), or only those whose field `no_access` says why they have none (`false`).", Schema: isTrue},
+					{Name: "is_suspended", Text: "Only suspended users (`true`) or only the others (`false`).", Schema: isTrue},
 					{Name: "is_verified", Text: "Only users whose email address is confirmed (`true`) or unconfirmed (`false`).", Schema: isTrue},
 					{Name: "is_locked", Text: "Only locked users (`true`) or only unlocked users (`false`).", Schema: isTrue},
 					{Name: "is_invited", Text: "Only users with (`true`) or without (`false`) an open invitation. An invitation is open if it still works and the user has not signed in yet.", Schema: isTrue},

@@ -188,7 +188,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"MembersRequest.until": leftOut{}, "UpdateUserRequest.role_ends": leftOut{}, "ImportUser.memberships": leftOut{},
 	"offboarded_at": leftOut{}, "ClusterSetting.pending": leftOut{},
 	"Membership.role": leftOut{}, "Membership.group": "Engineering", "Membership.source": "administrator", "Membership.state": "active", "Membership.provider": leftOut{},
-	"GroupMember.source": "administrator", "GroupMember.state": "active", "GroupMember.provider": leftOut{},
+	"GroupMember.source": "administrator", "GroupMember.state": "active", "GroupMember.provider": leftOut{}, "GroupMember.no_access": leftOut{},
 	"User.expires_at": leftOut{}, "CreateUserRequest.expires_at": leftOut{}, "UpdateUserRequest.expires_at": leftOut{}, "SetupLinkRequest.expires_in": 86400,
 	"APIKeyRequest.name": "Nightly export", "APIKeyRequest.scopes": []string{"read:orders"}, "APIKeyRequest.expires_in_days": 90, "APIKeyRequest.application": leftOut{},
 	"Credential.type": "api_key", "Credential.title": "API key", "Credential.name": "Nightly export", "CredentialParty.kind": "user", "CredentialParty.name": "ada",
@@ -262,7 +262,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"SiteEvent.break":     leftOut{}, "ExposedPerson.problem": leftOut{}, "reset_url": leftOut{}, "pending_sites": leftOut{},
 	"OneTimeCode.code": "k3fa-x7qm-2dnb", "OneTimeCodeRequest.expires_in": 3600, "User.locked_by": leftOut{}, "User.protected_because": leftOut{},
 	"User.no_access": leftOut{}, "User.suspended_by": leftOut{}, "User.credentials_kept_until": leftOut{},
-	"AccessLoss.suspended": leftOut{}, "unconfirmed_leavers": leftOut{}, "unchecked": leftOut{},
+	"AccessLoss.suspended": leftOut{}, "suspended_device_passwords": leftOut{}, "unconfirmed_leavers": leftOut{}, "unchecked": leftOut{},
 	"fed": leftOut{}, "User.site_password": leftOut{}, "User.blocked": leftOut{}, "User.left_directory": leftOut{}, "User.needs_setup_code": leftOut{}, "SessionsEnded.setup_code": leftOut{},
 
 	"Problem.rule": leftOut{}, "FieldProblem.rule": "email", "ImportNote.rule": leftOut{}, "ImportFileNote.rule": leftOut{},

@@ -18,14 +18,13 @@ func User(st *store.Store, now iam.Time, u iam.User) (api.User, error) {
 	out := api.User{
 		ID: u.ID.String(), Username: u.Username, Email: u.Email,
 		Profile: api.Profile(u.Profile), FullName: u.FullName(),
-		IsActive: u.Active, IsVerified: u.Verified, IsSuperuser: u.Superuser,
+		IsActive: u.ShownAsActive(), IsVerified: u.Verified, IsSuperuser: u.Superuser,
 		Roles: []string{}, Scopes: []string{}, LastLogin: TimeOrNull(u.LastLogin),
 		CreatedAt: u.CreatedAt.Std(), UpdatedAt: u.UpdatedAt.Std(), ExternalID: u.ExternalID,
 		NoPassword: iam.Unusable(u.PasswordHash), MustChangePassword: u.MustChangePassword, ExpiresAt: TimeOrNull(u.ExpiresAt),
 		Fed: u.Fed, SitePassword: u.SitePassword, Blocked: u.Blocked, LeftDirectory: u.LeftDirectory,
 	}
 	if u.Suspended() {
-		out.IsActive = u.Active && !u.SuspendedBy(iam.DoubtOfCenter) // a site shows everybody whom its center refuses as inactive
 		out.SuspendedBy = u.Suspension.By.Sources()
 		out.CredentialsKeptUntil = u.Suspension.Since.Add(iam.SuspensionTime).Std()
 	}
@@ -41,9 +40,7 @@ func User(st *store.Store, now iam.Time, u iam.User) (api.User, error) {
 		}
 		out.Owner, out.Hold = access.OwnerOf(r, u).String(), string(u.Hold)
 		out.NeedsSetupCode = access.NeedsFactorCode(r, u)
-		if standing := access.StandingOf(access.Moment{State: r, Now: now, Version: access.Latest}, u); standing.Status != access.Admitted {
-			out.NoAccess = string(standing.Status)
-		}
+		out.NoAccess = access.WhyNoAccess(r, u, now)
 		out.HasSecondFactor, out.SelfRegistered = access.HasSecondFactor(r, u.ID), access.IsSelfRegistered(u)
 		out.IsInvited = access.IsInvited(access.Moment{State: r, Now: now, Version: access.Latest}, u)
 		subject, current := access.Resolve(r, u), access.WithCurrentMemberships(r, u)

@@ -60,11 +60,31 @@ func KeyOfUserEnded(m Moment, k iam.APIKey, u iam.User) bool {
 		return false
 	}
 	validFrom := client.SessionsFrom
-	if k.SSH == nil { // for Linux hosts, this mark is about the passwords that they accept
-		validFrom = max(validFrom, m.State.RuleMarks(client.ID).APIKeys)
+	if k.SSH == nil { // for Linux hosts, the marks are about the passwords that they accept
+		validFrom = KeysValidFrom(m.State, client)
 	}
-	return client.ID.IsZero() || k.Index < validFrom ||
-		bindingChanged(m.State, client.ID, k.Index) || Lapsed(m.State, u, client, strength, k.Index)
+	if client.ID.IsZero() || k.Index < validFrom || bindingChanged(m.State, client.ID, k.Index) {
+		return true
+	}
+	if k.InDoubtSince != 0 {
+		return m.Now.Sub(k.InDoubtSince) > iam.SuspensionTime
+	}
+	return Lapsed(m.State, u, client, strength, max(k.Index, k.DoubtEnded))
+}
+
+// KeysValidFrom returns the log index before which people's API keys and device passwords for a client have ended.
+func KeysValidFrom(r *store.Reader, client *iam.Client) uint64 {
+	marks := r.RuleMarks(client.ID)
+	if marks.Returned == client.SessionsFrom {
+		return marks.APIKeys
+	}
+	return max(client.SessionsFrom, marks.APIKeys)
+}
+
+// HasApplicationOfKey tells whether a user's roles and groups open the application that their key is for, if it is for one.
+func HasApplicationOfKey(r *store.Reader, u iam.User, k iam.APIKey) bool {
+	client := ClientNamed(r, k.ClientID)
+	return client == nil || (!client.ID.IsZero() && isAssigned(r, u, client))
 }
 
 // APIKeyGraceEnd is when a person's key that was made without a second factor stops working, because everybody needs one from then on.
@@ -121,7 +141,7 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	case SecondFactorRequired, SecondFactorUnset:
 		return iam.Errorf(iam.Forbidden, "Creating this API key needs a second factor. The user must sign in with their second factor, and create the key on their account page.")
 	}
-	return iam.Errorf(iam.Conflict, "The account is disabled or expired, or it signs in through a disabled identity provider.")
+	return iam.Errorf(iam.Conflict, "The account is disabled, suspended or expired, or it signs in through a disabled identity provider.")
 }
 
 // takesAPIKeys refuses a client whose rules a bearer secret would get around.

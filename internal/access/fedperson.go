@@ -30,8 +30,17 @@ func lostEveryProvider(r *store.Reader, u iam.User) bool {
 	if !iam.Unusable(u.PasswordHash) || u.Fed || u.OwningDirectory != "" || hasEnabledLink(r, u.ID) {
 		return false
 	}
-	hadProvider := len(r.LinksOf(u.ID)) > 0 || r.RuleMarks(u.ID).LostProvider || r.SitePerson(u.ID).LostProvider
+	hadProvider := len(r.LinksOf(u.ID)) > 0 || r.RuleMarks(u.ID).LostProvider || r.SitePerson(u.ID).LostProvider || showsFormerProvider(r, u)
 	return hadProvider && !slices.ContainsFunc(r.FactorsOf(u.ID), func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey })
+}
+
+// showsFormerProvider recognizes the users of a provider that was deleted before command version 7, which left no mark. They never had a
+// password, and yet a provider has named them or they have signed in here.
+func showsFormerProvider(r *store.Reader, u iam.User) bool {
+	marks := r.RuleMarks(u.ID)
+	hadPassword := u.PasswordChangedAt > u.CreatedAt || marks.PasswordRemovedAt != 0
+	signedInByProvider := len(u.SignInAddresses) > 0 && !marks.LostPasskey
+	return !hadPassword && (!u.NamesMark.IsZero() || signedInByProvider)
 }
 
 func hasEnabledLink(r *store.Reader, user iam.ID) bool {

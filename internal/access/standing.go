@@ -33,7 +33,15 @@ func StandingOf(m Moment, u iam.User) Standing {
 
 // HasAccess tells whether the Status of a user is Admitted at that time.
 func HasAccess(r *store.Reader, u iam.User, now iam.Time) bool {
-	return StandingOf(Moment{State: r, Now: now, Version: Latest}, u).Status == Admitted
+	return WhyNoAccess(r, u, now) == ""
+}
+
+// WhyNoAccess returns the Status of a user as the API shows it, which is "" for somebody who has access.
+func WhyNoAccess(r *store.Reader, u iam.User, now iam.Time) string {
+	if status := StandingOf(Moment{State: r, Now: now, Version: Latest}, u).Status; status != Admitted {
+		return string(status)
+	}
+	return ""
 }
 
 // StatusOfAccount is the part of Standing.Status that the user's row decides.

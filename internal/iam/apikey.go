@@ -42,6 +42,12 @@ type APIKey struct {
 
 	// SSH says that it is no API key but an SSH certificate for the hosts of ClientID. No secret has its Digest.
 	SSH *SSHCertificate `cbor:"610,keyasint,omitempty"`
+
+	// InDoubtSince is when the owner lost access to ClientID in a way that Keystone only inferred. The key works again if the access
+	// returns within SuspensionTime.
+	InDoubtSince Time `cbor:"1190,keyasint,omitempty"`
+	// DoubtEnded is the log index at which the access last returned. Earlier gaps in it don't end the key.
+	DoubtEnded uint64 `cbor:"1191,keyasint,omitempty"`
 }
 
 // Type tells an API key from a device password and an SSH certificate.

@@ -107,6 +107,8 @@ type FedRow struct {
 	RevivedAt Time   `cbor:"431,keyasint,omitempty"`
 	Secrets   uint64 `cbor:"432,keyasint,omitempty"` // as in FedClient
 
+	Losses MembershipLosses `cbor:"1190,keyasint,omitzero"` // as in FedUser
+
 	// Commands is the command version under which the row was stored, or 0 before version 5.
 	Commands uint64 `cbor:"9,keyasint,omitempty"`
 }

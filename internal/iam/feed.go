@@ -165,6 +165,8 @@ type FedUser struct {
 
 	// Suspended says that Active is false only because of a Suspension. A site that does not know this field disables the person.
 	Suspended bool `cbor:"1180,keyasint,omitempty"`
+
+	Losses MembershipLosses `cbor:"1190,keyasint,omitzero"` // as in the Withdrawal
 }
 
 // FedMembership is a role or group that somebody has for a limited time.

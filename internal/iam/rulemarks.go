@@ -20,6 +20,10 @@ type RuleMarks struct {
 	OffboardedAt Time `cbor:"830,keyasint,omitempty"`
 	// LostProvider says that a user without a password has lost their last connected account.
 	LostProvider bool `cbor:"1180,keyasint,omitempty"`
+	// LostPasskey says that a user without a password has lost a passkey, which explains how they could sign in without a provider.
+	LostPasskey bool `cbor:"1190,keyasint,omitempty"`
+	// Returned is the SessionsFrom that a client got when it returned to this site. That one ends no keys of people.
+	Returned uint64 `cbor:"1191,keyasint,omitempty"`
 	// Unvouched says that the audit log has announced that no provider vouches for a user. One provider can have too many users for the
 	// command that changes it, so the state before a command does not tell.
 	Unvouched bool `cbor:"1181,keyasint,omitempty"`

@@ -221,6 +221,8 @@ type Withdrawal struct {
 	// Secrets is the log index at which a client was last locked down. Sites then end the secrets that they gave it.
 	Secrets uint64 `cbor:"430,keyasint,omitempty"`
 
+	Losses MembershipLosses `cbor:"1190,keyasint,omitzero"` // of a user
+
 	// DeletedKind and DeletedName are only in the row at DeletedNameID, which has no Index.
 	DeletedKind FedKind `cbor:"450,keyasint,omitempty"`
 	DeletedName string  `cbor:"451,keyasint,omitempty"`

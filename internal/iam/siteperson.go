@@ -133,11 +133,21 @@ type DormantAccount struct {
 	LockedUntil Time `cbor:"12,keyasint,omitempty"`
 	// AwaitsFactor says that the person still needs a setup code; see User.AwaitsFactor.
 	AwaitsFactor bool `cbor:"850,keyasint,omitempty"`
+	// Keys are the person's API keys and device passwords, and KeyMakers say which of them somebody else has created.
+	Keys      []APIKey         `cbor:"1190,keyasint,omitempty"`
+	KeyMakers []MadeCredential `cbor:"1191,keyasint,omitempty"`
 
 	// These are of a client, which has none of the credentials above.
 	SecretDigest []byte `cbor:"10,keyasint,omitempty"`
 	SealedSecret []byte `cbor:"531,keyasint,omitempty"` // of a RADIUS client
 	LockedDown   bool   `cbor:"11,keyasint,omitempty"`
+	// KeysFrom is the log index from which people's keys for the client were valid. 0: none of them returns.
+	KeysFrom uint64 `cbor:"1192,keyasint,omitempty"`
+}
+
+// KeepsKeysAt tells whether API keys and device passwords can still return. They are kept only as long as in a Suspension.
+func (d DormantAccount) KeepsKeysAt(now Time) bool {
+	return now <= d.ExpiresAt.Add(SuspensionTime-DormantTime)
 }
 
 // BlockedNames are those of a blocked account that was deleted. A new account with one of them inherits the block.

@@ -43,6 +43,22 @@ func (u User) Suspended() bool { return u.Suspension.By != 0 }
 // SuspendedBy tells whether this source has suspended the user.
 func (u User) SuspendedBy(source Doubt) bool { return u.Suspension.By&source != 0 }
 
+// ShownAsActive is the API's is_active and SCIM's active. Clients write these back, so a suspension must not show there: it would return
+// as a decision. Only a site, where nobody can write them, shows everybody whom its center refuses as inactive.
+func (u User) ShownAsActive() bool { return u.Active && !u.SuspendedBy(DoubtOfCenter) }
+
+// MembershipLosses has the log indexes at which a person last lost a role or a group at the center. A site compares them between two feeds
+// to tell a decision from a doubt.
+type MembershipLosses struct {
+	Decided  uint64 `cbor:"1,keyasint,omitempty"`
+	Inferred uint64 `cbor:"2,keyasint,omitempty"`
+}
+
+// OnlyInferredSince tells whether the person has lost memberships since then, and nobody has decided any of these losses.
+func (l MembershipLosses) OnlyInferredSince(earlier MembershipLosses) bool {
+	return l.Inferred > earlier.Inferred && l.Decided == earlier.Decided
+}
+
 // OverdueAt tells whether the suspension has lasted so long that the person's lasting credentials don't return.
 func (s Suspension) OverdueAt(now Time) bool { return s.By != 0 && now.Sub(s.Since) > SuspensionTime }
 

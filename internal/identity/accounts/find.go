@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"maps"
@@ -29,8 +30,9 @@ type UserQuery struct {
 	Active     *bool
 	Verified   *bool
 	Locked     *bool
-	// These three are in no index, so each of them costs a look at all users.
+	// These are in no index, so each of them costs a look at all users.
 	HasPassword, HasSecondFactor, Invited *bool
+	HasAccess, Suspended                  *bool
 
 	After []byte // go on after this place of the order …
 	Skip  int    // … or else after so many
@@ -58,7 +60,7 @@ func (s *Service) FindUsers(ctx context.Context, q UserQuery) (UserPage, error) 
 	if strings.Contains(q.Search, "\x00") { // which separates the texts that are searched
 		return UserPage{}, nil
 	}
-	if err := f.findByCredentials(ctx); err != nil {
+	if err := f.findWithoutIndex(ctx); err != nil {
 		return UserPage{}, err
 	}
 	if err := s.State.Read(f.prepare); err != nil || f.nobody {
@@ -103,9 +105,18 @@ type match struct {
 	id    iam.ID
 }
 
-// findByCredentials limits the filter to the users who fit HasPassword, HasSecondFactor and Invited.
-func (f *finder) findByCredentials(ctx context.Context) error {
-	if f.HasPassword == nil && f.HasSecondFactor == nil && f.Invited == nil {
+// findWithoutIndex limits the filter to the users who fit the conditions that no index has.
+func (f *finder) findWithoutIndex(ctx context.Context) error {
+	var activeAtSite *bool // the index doesn't know whom the center has suspended
+	if err := f.store.View(func(r *store.Reader) error {
+		if _, isSite := r.Center(); isSite {
+			activeAtSite, f.filter.Active = f.Active, nil
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	if cmp.Or(f.HasPassword, f.HasSecondFactor, f.Invited, f.HasAccess, f.Suspended, activeAtSite) == nil {
 		return nil
 	}
 	found := map[iam.ID]bool{}
@@ -115,6 +126,9 @@ func (f *finder) findByCredentials(ctx context.Context) error {
 		users := r.Users(last, rowsAtOnce)
 		for _, u := range users {
 			switch last = u.ID; {
+			case activeAtSite != nil && *activeAtSite != u.ShownAsActive():
+			case f.Suspended != nil && *f.Suspended != u.Suspended():
+			case f.HasAccess != nil && *f.HasAccess != access.HasAccess(r, u, f.filter.Now):
 			case f.HasPassword != nil && *f.HasPassword == iam.Unusable(u.PasswordHash):
 			case f.HasSecondFactor != nil && *f.HasSecondFactor != access.HasSecondFactor(r, u.ID):
 			case f.Invited != nil && *f.Invited != access.IsInvited(access.Moment{State: r, Now: f.filter.Now, Version: access.Latest}, u):

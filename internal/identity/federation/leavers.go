@@ -159,3 +159,24 @@ func (s *Service) ShowsGroups(ctx context.Context, p iam.Provider) (shows bool, 
 	})
 	return shows, err
 }
+
+// ShowsMembersOf tells whether a search for a person's groups could find each of these. Only then does it mean something that they are not
+// listed. An empty group can't be told from one whose members are hidden.
+func (s *Service) ShowsMembersOf(ctx context.Context, p iam.Provider, groups []string) (shows bool, err error) {
+	const hasMembers = "(|(member=*)(uniqueMember=*)(memberUid=*))"
+	err = s.askDirectory(ctx, p, ldapPatience, func(d *directory) error {
+		for _, dn := range groups {
+			search := searchFor(iam.Provider{Directory: &iam.Directory{Base: dn}}, hasMembers, 1, "1.1")
+			search.Scope = ldap.ScopeBaseObject
+			result, err := d.conn.Search(search)
+			if ldap.IsErrorWithCode(err, ldap.ErrorNetwork) {
+				return explainLDAP(err)
+			}
+			if shows = err == nil && len(result.Entries) > 0 && d.belowGroupBase(dn); !shows {
+				break
+			}
+		}
+		return nil
+	})
+	return shows && err == nil, err
+}

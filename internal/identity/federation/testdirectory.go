@@ -37,6 +37,8 @@ func (s *Service) testDirectory(ctx context.Context, r *Report, p iam.Provider, 
 		}
 		if name != "" {
 			d.testPerson(r, name, s.Now().Std())
+		} else if d.filterMatchesNobody() {
+			r.Add("user filter", "", errors.New("the user filter matches no entry, so nobody can sign in. Correct it with --user-filter"))
 		}
 		return nil
 	}); err != nil {
@@ -55,6 +57,15 @@ func (d *directory) testSearch() error {
 		}
 	}
 	return showsIDs(d.conn, d.Provider)
+}
+
+// filterMatchesNobody is true only after a complete search.
+func (d *directory) filterMatchesNobody() bool {
+	if d.Directory.Filter == "" {
+		return false
+	}
+	result, err := d.conn.Search(searchFor(d.Provider, "", 1, "1.1"))
+	return err == nil && len(result.Entries) == 0
 }
 
 func (d *directory) testGroup(dn string) (string, error) {

@@ -107,10 +107,11 @@ func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, kno
 	if err := s.mayLogIn(a.Origin, theirs); err != nil {
 		return iam.User{}, fsm.Proof{}, err
 	}
-	if err := s.TakeGroups(ctx, a.Origin, theirs.ID, v.provider, v.found.Groups); err != nil {
+	inferred := s.lossIsInferred(ctx, v.provider, theirs, v.found)
+	if err := s.takeGroups(ctx, a.Origin, theirs.ID, v.provider, v.found.Groups, inferred); err != nil {
 		return iam.User{}, fsm.Proof{}, err
 	}
-	if theirs, err = s.takeRoles(ctx, a.Origin, theirs, v.provider, v.found.Roles); err == nil {
+	if theirs, err = s.takeRoles(ctx, a.Origin, theirs, v.provider, v.found.Roles, inferred); err == nil {
 		theirs, err = s.takeNames(ctx, a.Origin, theirs, v.provider, v.found)
 	}
 	if err == nil {
@@ -155,7 +156,7 @@ func (s *Service) owner(ctx context.Context, o fsm.Origin, v verdict, nameTaken 
 }
 
 // takeRoles makes the roles of an account those that its groups in the directory stand for. Roles that no group stands for stay.
-func (s *Service) takeRoles(ctx context.Context, o fsm.Origin, user iam.User, p iam.Provider, roles []iam.ID) (iam.User, error) {
+func (s *Service) takeRoles(ctx context.Context, o fsm.Origin, user iam.User, p iam.Provider, roles []iam.ID, inferred bool) (iam.User, error) {
 	if err := s.State.Read(func(r *store.Reader) error { // a group may still stand for a deleted role
 		roles = slices.DeleteFunc(slices.Clone(roles), func(id iam.ID) bool { _, exists := r.Role(id); return !exists })
 		return nil
@@ -177,18 +178,24 @@ func (s *Service) takeRoles(ctx context.Context, o fsm.Origin, user iam.User, p 
 	if same(next(user), user.Roles) {
 		return user, nil
 	}
-	return s.editAsSystem(ctx, o, user.ID, func(u *iam.User) error {
+	return s.editMemberships(ctx, o, user.ID, inferred, func(u *iam.User) error {
 		u.Roles = next(*u)
 		return nil
 	})
 }
 
 // editAsSystem changes a user's row on nobody's behalf: nobody gives rights to themselves.
-func (s *Service) editAsSystem(ctx context.Context, o fsm.Origin, id iam.ID, change func(*iam.User) error) (changed iam.User, err error) {
+func (s *Service) editAsSystem(ctx context.Context, o fsm.Origin, id iam.ID, change func(*iam.User) error) (iam.User, error) {
+	return s.editMemberships(ctx, o, id, false, change)
+}
+
+// editMemberships is editAsSystem for a change that may take roles or groups. inferred is as in fsm.UpdateUser.
+func (s *Service) editMemberships(ctx context.Context, o fsm.Origin, id iam.ID, inferred bool, change func(*iam.User) error) (changed iam.User, err error) {
+	inferred = inferred && s.canSuspend()
 	o.Actor, o.RequestID = iam.ActorSystem, iam.ID{}
 	res, err := state.Edit(ctx, s.State, o, func() (iam.User, error) { return s.UserByID(id) }, state.AnyVersion, func(u iam.User) (fsm.Command, error) {
 		err := change(&u)
-		return &fsm.UpdateUser{User: u, IfVersion: u.Version}, err
+		return &fsm.UpdateUser{User: u, IfVersion: u.Version, Inferred: inferred}, err
 	})
 	if err == nil {
 		err = res.Decode(&changed)

@@ -184,8 +184,9 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 			return true, newPassword, nil
 		}
 		signedIn = signedIn && !user.LeftDirectory
-		_, err = s.takeRoles(ctx, system, user, asked.Provider, standing.Roles)
-		err = cmp.Or(err, s.TakeGroups(ctx, system, user.ID, asked.Provider, standing.Groups))
+		inferred := standing.Present && s.lossIsInferred(ctx, asked.Provider, user, standing.Found)
+		_, err = s.takeRoles(ctx, system, user, asked.Provider, standing.Roles, inferred)
+		err = cmp.Or(err, s.takeGroups(ctx, system, user.ID, asked.Provider, standing.Groups, inferred))
 	}
 	if iam.CodeOf(err) == iam.Conflict { // the last administrator cannot lose the role, and must not use it
 		standing.Present, err = false, nil

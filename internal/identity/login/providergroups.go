@@ -20,6 +20,11 @@ import (
 // TakeGroups makes a user a member of those of a provider's groups that it names, and of no others of them. A provider never fills a group
 // that only has the same name: whoever can name groups there must not get the rights of one that was made here.
 func (s *Service) TakeGroups(ctx context.Context, o fsm.Origin, id iam.ID, p iam.Provider, named []federation.Group) error {
+	return s.takeGroups(ctx, o, id, p, named, len(named) == 0) // the claim may be misspelled, or left out for its size
+}
+
+// takeGroups is TakeGroups for a caller who knows whether a loss is inferred, as in fsm.UpdateUser.
+func (s *Service) takeGroups(ctx context.Context, o fsm.Origin, id iam.ID, p iam.Provider, named []federation.Group, inferred bool) error {
 	if !p.SyncGroups {
 		return nil
 	}
@@ -43,7 +48,7 @@ func (s *Service) TakeGroups(ctx context.Context, o fsm.Origin, id iam.ID, p iam
 	if err != nil || same {
 		return err
 	}
-	_, err = s.editAsSystem(ctx, o, id, regroup)
+	_, err = s.editMemberships(ctx, o, id, inferred, regroup)
 	return err
 }
 

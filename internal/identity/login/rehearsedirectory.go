@@ -47,7 +47,8 @@ func (s *Service) rehearseStanding(ctx context.Context, account access.AccountOw
 	if err != nil {
 		return err
 	}
-	if _, err := s.takeRoles(ctx, system, user, account.Provider, standing.Roles); err != nil {
+	inferred := s.lossIsInferred(ctx, account.Provider, user, standing.Found)
+	if _, err := s.takeRoles(ctx, system, user, account.Provider, standing.Roles, inferred); err != nil {
 		return err
 	}
 	// A group that Keystone doesn't have yet takes nothing away.
@@ -61,5 +62,5 @@ func (s *Service) rehearseStanding(ctx context.Context, account access.AccountOw
 	}); err != nil {
 		return err
 	}
-	return s.TakeGroups(ctx, system, user.ID, account.Provider, known)
+	return s.takeGroups(ctx, system, user.ID, account.Provider, known, inferred)
 }

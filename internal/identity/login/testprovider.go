@@ -27,6 +27,9 @@ func (s *Service) TestProvider(ctx context.Context, by iam.Permissions, p iam.Pr
 	}
 	report := s.Federation.Test(ctx, p, callback, name)
 	if report.Person == nil {
+		if p.Kind == iam.ProviderLDAP && report.Problem() == nil {
+			s.testKnownPeople(ctx, report, p)
+		}
 		report.Add("new people", whatNewPeopleGet(p), nil)
 		return report, nil
 	}
@@ -39,6 +42,14 @@ func (s *Service) TestProvider(ctx context.Context, by iam.Permissions, p iam.Pr
 		report.Add("account", result, problem)
 		return nil
 	}))
+}
+
+// testKnownPeople fails a directory that answers, but has lost unusually many of the people who have an account.
+func (s *Service) testKnownPeople(ctx context.Context, report *federation.Report, p iam.Provider) {
+	if brake := s.countSample(ctx, p).brake(iam.LeaverBrake{}); brake.AwaitsDecision() {
+		report.Add("people", "", fmt.Errorf("%d of the %d people whom Keystone looked for are missing or unreadable, and can't sign in. "+
+			"Check the user filter, the base DNs and the permissions of the search account", brake.Missing, brake.People))
+	}
 }
 
 func whatNewPeopleGet(p iam.Provider) string {

@@ -161,19 +161,23 @@ func (s *Service) stopsAtBrake(ctx context.Context, p iam.Provider) bool {
 	if p.Brake.Missing > 0 {
 		return p.Brake.AwaitsDecision()
 	}
+	brake := s.countSample(ctx, p).brake(p.Brake) // without an answer, the one person is suspended
+	return brake.AwaitsDecision() && s.setBrake(ctx, p, brake) == nil
+}
+
+// countSample asks a directory about its first accounts, and counts those for which it answers.
+func (s *Service) countSample(ctx context.Context, p iam.Provider) (count headCount) {
 	sample, err := s.accountsOf(p, iam.ID{})
 	if err != nil || len(sample) == 0 {
-		return false
+		return count
 	}
-	var count headCount
-	standings, _ := s.askStandings(ctx, sample...) // without an answer, the one person is suspended
+	standings, _ := s.askStandings(ctx, sample...)
 	for _, account := range sample {
 		if standing, told := standings[account.Link.Subject]; told {
 			s.countVanished(&count, account, standing, 0)
 		}
 	}
-	brake := count.brake(p.Brake)
-	return brake.AwaitsDecision() && s.setBrake(ctx, p, brake) == nil
+	return count
 }
 
 // accountsOf returns the next accounts of a directory, as many as it can be asked about at a time.

@@ -59,6 +59,8 @@ type Loss struct {
 	APIKeys      int
 	// DevicePasswords are counted apart, although they are stored as API keys.
 	DevicePasswords int
+	// SuspendedDevicePasswords are those of them that return if the change is undone.
+	SuspendedDevicePasswords int
 	// MustSetUpFactor says that they need a second factor and have none. They keep their access if they set one up.
 	MustSetUpFactor bool
 	SignedOut       bool // of at least one browser or application; they may be able to sign in again
@@ -167,6 +169,9 @@ func (c *Comparison) Of(old iam.User) (l Loss) {
 		switch stops := keyWorks(c.before, key.ID) && !keyWorks(c.after, key.ID); {
 		case stops && key.Device:
 			l.DevicePasswords++
+			if kept, exists := c.after.State.APIKey(key.ID); exists && (l.Suspended || kept.InDoubtSince != 0) {
+				l.SuspendedDevicePasswords++
+			}
 		case stops && key.SSH == nil: // certificates are short-lived, and the lost application is listed
 			l.APIKeys++
 		}
@@ -339,4 +344,5 @@ func (l Loss) addTo(total *api.AccessLoss) {
 	countEach(total.SiteRights, l.SiteRights)
 	total.APIKeys += l.APIKeys
 	total.DevicePasswords += l.DevicePasswords
+	total.SuspendedDevicePasswords += l.SuspendedDevicePasswords
 }

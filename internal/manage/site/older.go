@@ -66,6 +66,7 @@ func disableSuspended(part iam.FeedPart) {
 	for _, c := range part.Changes {
 		if c.User != nil {
 			c.User.Suspended = false
+			c.User.Losses = iam.MembershipLosses{}
 		}
 	}
 }

@@ -220,7 +220,7 @@ func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 	row := &iam.FedUser{
 		Username: u.Username, Email: u.Email, Profile: u.Profile, Verified: u.Verified, Roles: h.roles, Groups: h.groups,
 		ExpiresAt: u.ExpiresAt, CreatedAt: u.CreatedAt, NeedsFactor: h.needsFactor,
-		Sessions: iam.FeedMark{Epoch: s.epoch, Index: withdrawn.Sessions}, Factors: withdrawn.Factors,
+		Sessions: iam.FeedMark{Epoch: s.epoch, Index: withdrawn.Sessions}, Factors: withdrawn.Factors, Losses: withdrawn.Losses,
 	}
 	posix, _ := s.r.Posix(u.ID)
 	if row.Posix = posix.Choice(); posix.PrimaryGroup != 0 { // a site that is not sent the group can't tell whether the person is in it

@@ -24,16 +24,20 @@ func (s *Service) Config() map[string]any {
 // ResourceTypes describes the endpoints (RFC 7643 §6).
 func (s *Service) ResourceTypes() Page {
 	return described(func(t *resourceType) object {
-		return object{
+		o := object{
 			"schemas": []string{schemaType}, "id": t.name, "name": t.name, "endpoint": t.endpoint, "description": t.about, "schema": t.schema,
 			"meta": object{"resourceType": "ResourceType", "location": s.Login.Settings().URL + Path + "/ResourceTypes/" + t.name},
 		}
+		if t == &users {
+			o["schemaExtensions"] = []object{{"schema": schemaStanding, "required": false}}
+		}
+		return o
 	})
 }
 
 // Schemas describes the attributes (RFC 7643 §7).
 func (s *Service) Schemas() Page {
-	return described(func(t *resourceType) object {
+	page := described(func(t *resourceType) object {
 		var own []attribute
 		for _, a := range t.attributes {
 			if a.name != idAttribute.name && a.name != keyAttribute.name && a.name != metaAttribute.name { // which all resources have
@@ -47,6 +51,9 @@ func (s *Service) Schemas() Page {
 			"meta":        object{"resourceType": "Schema", "location": s.Login.Settings().URL + Path + "/Schemas/" + t.schema},
 		}
 	})
+	page.Resources = append(page.Resources, Resource{Body: s.standingSchema()})
+	page.Total++
+	return page
 }
 
 func described(as func(*resourceType) object) Page {

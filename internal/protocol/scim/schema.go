@@ -90,7 +90,7 @@ var users = resourceType{
 		}},
 		{name: "displayName", kind: text, about: "The name that others see."},
 		{name: "locale", kind: text, about: "A language tag such as de-AT."},
-		{name: "active", kind: boolean, about: "Whether the person can sign in. Setting this attribute to false revokes the person's tokens. By the time Keystone confirms the change, every node refuses those tokens."},
+		{name: "active", kind: boolean, about: "Whether the account is enabled. Setting this attribute to false revokes the person's tokens. By the time Keystone confirms the change, every node refuses those tokens."},
 		{name: "emails", kind: complexed, about: "Keystone stores only one address. It prefers the primary address, then the work address, then the first in the list.", multi: true, required: true, sub: labels("The address.", "work")},
 		{name: "phoneNumbers", kind: complexed, about: "Keystone stores only the mobile number. It must be in international format.", multi: true, sub: labels("The number.", mobile)},
 		{name: "groups", kind: complexed, about: "The person's groups and roles. To change them, update the group.", multi: true, readOnly: true, sub: []attribute{

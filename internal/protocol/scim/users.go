@@ -24,10 +24,11 @@ func userName(u iam.User) string { return cmp.Or(u.DirectoryName, u.Email) }
 // userObject is an account as directories see it. They may look for people by any attribute, so an account that could be anybody's
 // shows nothing that its owner has chosen.
 func (s *Service) userObject(r *store.Reader, u iam.User) object {
-	o := object{"schemas": []string{schemaUser}, "id": u.ID.String(), "userName": u.ID.String(), "active": u.Active, "meta": s.meta(&users, u.ID, u.CreatedAt, u.UpdatedAt)}
+	o := object{"schemas": []string{schemaUser}, "id": u.ID.String(), "userName": u.ID.String(), "active": u.ShownAsActive(), "meta": s.meta(&users, u.ID, u.CreatedAt, u.UpdatedAt)}
 	if isVouched(u) {
 		addPerson(o, u)
 	}
+	addStanding(o, r, u, s.Login.Now())
 	var held []object
 	for _, id := range slices.Concat(u.Roles, u.Groups) {
 		if e, shown := entryOf(r, id); shown {

@@ -265,3 +265,23 @@ func TestASiteRecordsThatAUserIsDisabled(t *testing.T) {
 		t.Errorf("the cause is %q", refusals[0].Cause)
 	}
 }
+
+func TestKeysOutlastAWrongSelection(t *testing.T) {
+	t.Parallel()
+	f, ctx := startFleet(t, "mira"), t.Context()
+	s := f.startSite("ship7", 1)
+	right := must(f.admin().Site(ctx, "ship7"))(t)
+	key := must(s.admin().CreateAPIKey(ctx, keyOf("mira"), api.APIKeyRequest{Name: "script", Application: right.Clients[0]}))(t).Key
+	must(f.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("nobody")}))(t)
+	for name, wrong := range map[string]api.SiteSpec{"person": {Groups: api.To([]string{"nobody"})}, "client": {Clients: api.To([]string{})}} {
+		wrong.DropPeople = true
+		must(f.admin().UpdateSite(ctx, "ship7", wrong))(t)
+		if f.carry(s); s.active(key) {
+			t.Errorf("the key works without its %s", name)
+		}
+		must(f.admin().UpdateSite(ctx, "ship7", api.SiteSpec{Groups: api.To(right.Groups), Clients: api.To(right.Clients)}))(t)
+		if f.carry(s); !s.active(key) {
+			t.Errorf("the key has not returned with its %s", name)
+		}
+	}
+}

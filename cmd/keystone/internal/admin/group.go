@@ -152,7 +152,7 @@ func listMembers(ctx context.Context, cmd *cobra.Command, c *client.Client, name
 	slices.SortFunc(all.Members, func(a, b api.GroupMember) int { return strings.Compare(a.Username, b.Username) })
 	rows := make([]table.Row, 0, len(all.Members))
 	for _, m := range all.Members {
-		rows = append(rows, table.Row{m.Username, m.Email, yes(m.IsActive), m.ID, shownSource(m.MembershipTerms), shownEnd(m.MembershipTerms)})
+		rows = append(rows, table.Row{m.Username, m.Email, yes(m.IsActive && m.NoAccess == ""), m.ID, shownSource(m.MembershipTerms), shownEnd(m.MembershipTerms)})
 	}
 	return cli.Present(cmd, all, table.Row{"username", "email", "active", "id", "source", "ends"}, rows)
 }

@@ -85,6 +85,9 @@ func printProvider(cmd *cobra.Command, p api.Provider) error {
 		{"e-mail trusted", yes(p.TrustEmail)},
 		{"enabled", yes(p.Enabled)},
 	}
+	if p.UnconfirmedLeavers > 0 {
+		rows = append(rows, table.Row{"missing people", fmt.Sprintf("%d, who keep their keys until you decide: run keystone doctor", p.UnconfirmedLeavers)})
+	}
 	return describe(cmd, p, rows...)
 }
 

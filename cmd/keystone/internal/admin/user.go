@@ -65,7 +65,7 @@ func userListCommand() *cobra.Command {
 	f.StringVar(&q.Search, "search", "", "only users whose name or email address contains this text")
 	f.StringVar(&q.Role, "role", "", "only users with this role")
 	f.StringVar(&q.Group, "group", "", "only members of this group, or of groups inside it")
-	f.StringVar(&state, "state", "", "only users in this state: \"active\", \"disabled\", \"locked\", \"verified\", \"unverified\", \"invited\", \"no-password\" or \"no-second-factor\"")
+	f.StringVar(&state, "state", "", "only users in this state: "+userStates)
 	f.StringVar(&q.Sort, "sort", "", "sort order, as FIELD,asc or FIELD,desc. FIELD is username, email, created_at or last_login")
 	f.BoolVar(&all, "all", false, "list all users instead of the first hundred")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -77,6 +77,8 @@ func userListCommand() *cobra.Command {
 	return cmd
 }
 
+const userStates = `"active", "disabled", "locked", "verified", "unverified", "invited", "has-access", "no-access", "suspended", "no-password" or "no-second-factor"`
+
 func readState(q *client.UserQuery, state string) error {
 	yes, no := true, false
 	switch state {
@@ -85,6 +87,12 @@ func readState(q *client.UserQuery, state string) error {
 		q.Active = &yes
 	case "disabled":
 		q.Active = &no
+	case "has-access":
+		q.HasAccess = &yes
+	case "no-access":
+		q.HasAccess = &no
+	case "suspended":
+		q.Suspended = &yes
 	case "locked":
 		q.Locked = &yes
 	case "verified":
@@ -98,7 +106,7 @@ func readState(q *client.UserQuery, state string) error {
 	case "no-second-factor":
 		q.HasSecondFactor = &no
 	default:
-		return cli.BadValue("state", "must be \"active\", \"disabled\", \"locked\", \"verified\", \"unverified\", \"invited\", \"no-password\" or \"no-second-factor\"")
+		return cli.BadValue("state", "must be "+userStates)
 	}
 	return nil
 }

@@ -26,18 +26,17 @@ func printEndedCredentials(w io.Writer, loss api.AccessLoss) {
 		fmt.Fprintf(w, "This change stops %s%s from working.\n", atLeast, plural.Count(loss.APIKeys, "personal API key", "personal API keys"))
 	}
 	if loss.DevicePasswords > 0 && loss.People == 1 {
-		printRevokedDevicePasswords(w, loss.DevicePasswords, loss.Suspended == loss.People)
+		printRevokedDevicePasswords(w, loss)
 	}
 }
 
-func printRevokedDevicePasswords(w io.Writer, count int, onlySuspended bool) {
-	if onlySuspended {
+func printRevokedDevicePasswords(w io.Writer, loss api.AccessLoss) {
+	if count := loss.SuspendedDevicePasswords; count > 0 {
 		fmt.Fprintf(w, "This change suspends %s. You have 30 days to undo it.\n", plural.Count(count, "device password", "device passwords"))
-		return
 	}
-	if count == 1 {
+	if count := loss.DevicePasswords - loss.SuspendedDevicePasswords; count == 1 {
 		fmt.Fprintln(w, "This change revokes 1 device password. It stays revoked even if you undo the change.")
-	} else {
+	} else if count > 1 {
 		fmt.Fprintf(w, "This change revokes %d device passwords. They stay revoked even if you undo the change.\n", count)
 	}
 }

@@ -58,7 +58,7 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 // printLastingLoss prints the losses that undoing the change may not repair. It returns what to confirm, or "" if there are none.
 func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 	if loss.DevicePasswords > 0 && loss.People > 1 {
-		printRevokedDevicePasswords(w, loss.DevicePasswords, loss.Suspended == loss.People)
+		printRevokedDevicePasswords(w, loss)
 		question = "the owners of these device passwords will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {

@@ -82,6 +82,13 @@ func (s *staff) awaitBrake(missing int) {
 	})
 }
 
+func (s *staff) wantProviderTest(when string, works bool) {
+	s.t.Helper()
+	if test, err := s.operator.TestProvider(s.t.Context(), "ldap"); err != nil || test.Works != works {
+		s.t.Errorf("the provider's test %s: %+v, %v", when, test, err)
+	}
+}
+
 func isSuspended(u iam.User, _ iam.Link) bool   { return u.Suspended() }
 func isInDirectory(u iam.User, l iam.Link) bool { return !u.LeftDirectory && l.Answered != 0 }
 
@@ -116,6 +123,42 @@ func TestDirectoryMistakesAreUndone(t *testing.T) {
 	s.wantBinds("after a new password", false)
 }
 
+func TestLosingSomeDirectoryGroups(t *testing.T) {
+	testcluster.InParallel(t)
+	s := newStaff(t, 1, time.Hour)
+	other := ldap.NewAddRequest("cn=Others,dc=example,dc=org", nil)
+	other.Attribute("objectClass", []string{"groupOfNames"})
+	other.Attribute("member", []string{s.dn()})
+	s.directory.change(t, func(conn *ldap.Conn) error { return conn.Add(other) })
+	s.configure(api.ProviderSettings{SyncGroups: api.To(true)})
+	s.wantBinds("at first", true)
+	signIn := func() {
+		s.must(s.Leader().Client().Login(t.Context(), api.TokenRequest{Username: s.name, Password: testcluster.Password}))
+	}
+	for name, mistake := range map[string]func(bool){
+		"a hidden group": func(made bool) { s.hide("cn=Editors,dc=example,dc=org", made) },
+		"a misspelled group": func(made bool) {
+			group := map[bool]string{true: "Edtors", false: "Editors"}[made]
+			s.configure(api.ProviderSettings{GroupRoles: api.To([]string{"editor=cn=" + group + ",dc=example,dc=org"})})
+		},
+	} {
+		for _, noticedAtSignIn := range []bool{false, true} {
+			if mistake(true); noticedAtSignIn {
+				signIn()
+			}
+			s.wantBinds(name, false)
+			mistake(false)
+			signIn()
+			s.wantBinds(name+", corrected", true)
+		}
+	}
+	s.directory.changeMembership(s.visitor, (*ldap.ModifyRequest).Delete)
+	signIn()
+	s.directory.changeMembership(s.visitor, (*ldap.ModifyRequest).Add)
+	signIn()
+	s.wantBinds("after a removal from the group", false)
+}
+
 func TestDirectoryBrake(t *testing.T) {
 	testcluster.InParallel(t)
 	s := newStaff(t, 5, 200*time.Millisecond)
@@ -137,11 +180,13 @@ func TestDirectoryBrake(t *testing.T) {
 	s.must(s.operator.ConfirmLeavers(t.Context(), "ldap"))
 	s.awaitBrake(0)
 	s.wantBinds("confirmed", false, false, false, false, false)
+	s.wantProviderTest("with a typo", false)
 	s.filterOut(false)
 	for _, v := range s.people[1:] {
 		v.awaitRound(isInDirectory)
 	}
 	s.wantBinds("corrected", false, false, true, true, true)
+	s.wantProviderTest("after the correction", true)
 }
 
 func TestDirectoryIsAskedBetweenRounds(t *testing.T) {
@@ -155,7 +200,7 @@ func TestDirectoryIsAskedBetweenRounds(t *testing.T) {
 	if loss := preview("user_filter", "(objectClass=persn)"); loss.Suspended != 4 || loss.DevicePasswords != 4 {
 		t.Errorf("the preview of a typo: %+v", loss)
 	}
-	if loss := preview("group_roles", []string{"editor=cn=Edtors,dc=example,dc=org"}); loss.Rights != 4 {
+	if loss := preview("group_roles", []string{"editor=cn=Edtors,dc=example,dc=org"}); loss.Rights != 4 || loss.SuspendedDevicePasswords != 4 {
 		t.Errorf("the preview of a wrong group: %+v", loss)
 	}
 	if loss := preview("user_filter", "(objectClass=person)"); loss.People+len(loss.Unchecked) != 0 {
@@ -165,6 +210,7 @@ func TestDirectoryIsAskedBetweenRounds(t *testing.T) {
 		s.hide(v.dn(), true)
 	}
 	s.wantBinds("with all entries hidden", true, true, true, true)
+	s.wantProviderTest("with all entries hidden", false)
 	s.awaitBrake(4)
 	s.directory.stop()
 	if loss := preview("user_filter", "(objectClass=person)"); loss.Unchecked["ldap"] == "" {

@@ -14,7 +14,7 @@ import { Picker } from "../ui/picker";
 import { Loaded, Note, Receipt } from "../ui/state";
 import { count, counted } from "../ui/time";
 import { termsOf } from "../users/memberships";
-import { type User, nameOf } from "../users/users";
+import { State, type User, nameOf } from "../users/users";
 import type { Group } from "./groups";
 
 // changeMembers takes a group's name or ID, and people's usernames or IDs.
@@ -83,7 +83,7 @@ export function Members({ group }: { group: Group }) {
 										<Link href={`/users?open=${user.id}&tab=access`}>{nameOf(user)}</Link>
 									</span>
 									<span className="quiet">
-										{about(user)} <Origin of={user} />
+										{about(user)} {user.no_access && <State user={user} />} <Origin of={user} />
 									</span>
 								</li>
 							))}

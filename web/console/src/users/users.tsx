@@ -19,7 +19,9 @@ export type User = Schemas["User"];
 export const nameOf = (user: User) => user.display_name || user.full_name || user.username;
 
 const states: Record<string, object> = {
-	active: { is_active: true },
+	active: { has_access: true },
+	"no-access": { has_access: false },
+	suspended: { is_suspended: true },
 	disabled: { is_active: false },
 	locked: { is_locked: true },
 	unconfirmed: { is_verified: false },
@@ -87,6 +89,8 @@ function UserList({ close }: { close: () => void }) {
 						label: "Any state",
 						options: [
 							["active", "Active"],
+							["no-access", "No access"],
+							["suspended", "Suspended"],
 							["disabled", "Disabled"],
 							["locked", "Locked"],
 							["unconfirmed", "Email not confirmed"],

@@ -1,0 +1,96 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// A feed doesn't say why a person or a client is missing from it. So a site keeps people's API keys and device passwords, and decides
+// when the row returns: they work again unless the center has decided something meanwhile that ends them.
+
+// keepKeysDormant copies the keys of a person who is about to be removed.
+func (f feeding) keepKeysDormant(u iam.User, d *iam.DormantAccount) {
+	if !f.m.Has(ruleKeysOutlastDoubt) {
+		return
+	}
+	for _, k := range f.tx.APIKeysOf(u.ID) {
+		judged := k
+		if _, exists := f.tx.ClientByClientID(k.ClientID); !exists { // the client may return too
+			judged.ClientID = ""
+		}
+		if k.SSH == nil && !access.KeyOfUserEnded(trustedMoment(f.tx, f.m), judged, u) {
+			k.InDoubtSince = cmp.Or(k.InDoubtSince, u.Suspension.Since, f.m.At)
+			d.Keys = append(d.Keys, k)
+		}
+	}
+	d.KeyMakers = slices.DeleteFunc(f.tx.MadeFor(u.ID), func(made iam.MadeCredential) bool { return !isKey(made) })
+}
+
+// keysEndedBetween tells whether the center has done something to a person between two feeds that may have ended their keys.
+func keysEndedBetween(was, is iam.FedRow) bool {
+	signedOut := was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt
+	lostFactor := was.Factors != is.Factors || was.Ends.Passkeys != is.Ends.Passkeys || was.Ends.RecoveryCodes != is.Ends.RecoveryCodes
+	return signedOut || lostFactor || was.Losses.Decided != is.Losses.Decided
+}
+
+// returnKeys gives a person their dormant keys, and tells whether there were any to give.
+func (f feeding) returnKeys(u iam.User, d iam.DormantAccount, is iam.FedRow) (returned bool) {
+	tx := f.tx
+	if f.restoredAt != 0 || keysEndedBetween(d.Row, is) || access.StatusOfAccount(u, f.m.At) != access.Admitted {
+		return false
+	}
+	for _, k := range d.Keys {
+		if tx.TrustedTime().Sub(k.InDoubtSince) > iam.SuspensionTime {
+			continue
+		}
+		if i := slices.IndexFunc(d.KeyMakers, func(made iam.MadeCredential) bool { return made.ID == k.ID }); i >= 0 {
+			made := d.KeyMakers[i]
+			if made.EndsWithMaker && tx.RuleMarks(made.Maker).SetupLinks >= d.Index { // the maker may have been locked down
+				continue
+			}
+			tx.PutMade(made)
+		}
+		tx.PutAPIKey(k)
+		endDoubtOfKey(tx, f.m, u, k)
+		returned = true
+	}
+	return returned
+}
+
+// followLosses ends what a fed person has at the applications that they have lost since the last feed.
+func (f feeding) followLosses(old, u iam.User, was, is iam.MembershipLosses) {
+	m := f.m
+	m.inferred = is.OnlyInferredSince(was)
+	withdrawApplications(f.tx, m, old, u)
+	if is.Decided != was.Decided { // the loss may concern a dormant client, whose keys count as ended until it returns
+		removeEndedAPIKeys(f.tx, m, u.ID)
+	}
+}
+
+// keepClientKeysDormant notes which keys were valid for a client that is about to be removed. The keys stay stored, and count as ended.
+func (f feeding) keepClientKeysDormant(c iam.Client, was iam.FedRow, d *iam.DormantAccount) {
+	_, someHaveLapsed := f.tx.Review(c.ID)
+	if !f.m.Has(ruleKeysOutlastDoubt) || someHaveLapsed {
+		return
+	}
+	marks := f.tx.RuleMarks(c.ID)
+	d.KeysFrom = max(access.KeysValidFrom(&f.tx.Reader, &c), marks.KeyBound, marks.CertBound)
+	d.Row.Digest = was.Digest
+}
+
+// returnClientKeys makes people's keys for a client valid again, if the center sends the client exactly as it was.
+func (f feeding) returnClientKeys(c iam.Client, d iam.DormantAccount, is iam.FedRow) {
+	unchanged := len(is.Digest) > 0 && slices.Equal(d.Row.Digest, is.Digest) && f.restoredAt == 0
+	revoked, _ := f.tx.Revocation(iam.RevokedClient, c.ClientID)
+	hadNamesake := revoked.Index > d.Index // keys name their client only by its client_id
+	if !unchanged || hadNamesake || !d.KeepsKeysAt(f.tx.TrustedTime()) {
+		return
+	}
+	marks := f.tx.RuleMarks(c.ID)
+	marks.APIKeys = d.KeysFrom
+	marks.Returned = f.m.Index
+	f.tx.PutRuleMarks(marks)
+}

@@ -1,0 +1,51 @@
+package login
+
+import (
+	"context"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/identity/federation"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// lossIsInferred tells whether a directory's answer takes a role or a group from a user that nobody is known to have removed them from.
+// The group may be hidden, renamed or misspelled. One such group casts doubt on the whole answer, because it may be inside the others.
+func (s *Service) lossIsInferred(ctx context.Context, p iam.Provider, u iam.User, found federation.Found) bool {
+	lost := s.lostGroups(p, u, found)
+	if len(lost) == 0 {
+		return false
+	}
+	if shows, _ := s.Federation.ShowsMembersOf(ctx, p, lost); !shows { // without an answer, nothing ends for good
+		return true
+	}
+	again, err := s.Federation.Standings(ctx, p, []string{found.Subject}) // the groups may have become readable just now
+	return err != nil || !slices.Equal(lost, s.lostGroups(p, u, again[found.Subject].Found))
+}
+
+// lostGroups returns the DNs behind the roles and groups that an answer takes from a user. It spares the directory further questions by
+// returning none for somebody who can have no key to lose, here or at a site.
+func (s *Service) lostGroups(p iam.Provider, u iam.User, found federation.Found) (lost []string) {
+	_ = s.State.Read(func(r *store.Reader) error { // fails only when the node stops
+		if !r.HasSites() && len(r.APIKeysOf(u.ID)) == 0 {
+			return nil
+		}
+		for _, g := range p.Directory.Groups {
+			if u.Has(g.Role) && !slices.Contains(found.Roles, g.Role) {
+				lost = append(lost, g.DN)
+			}
+		}
+		kept := map[iam.ID]bool{}
+		for _, named := range found.Groups {
+			g, _ := r.GroupOfProvider(p.ID, named.Key)
+			kept[g.ID] = true
+		}
+		for _, id := range u.Groups {
+			if g, _ := r.Group(id); p.SyncGroups && g.Provider == p.ID && !kept[id] {
+				lost = append(lost, g.ExternalID)
+			}
+		}
+		return nil
+	})
+	return lost
+}
