@@ -235,7 +235,7 @@ func checkFactorRule(m *managedTeam) {
 }
 
 func checkTemporaryAdministrator(m *managedTeam, ending func(*time.Time) api.UpdateUserRequest) {
-	ctx, end := m.t.Context(), new(time.Now().Add(time.Hour))
+	ctx, end := m.t.Context(), new(time.Now().Add(time.Hour).Truncate(time.Second)) // memberships end at whole seconds
 	admins := m.otherGroup("admins", api.GroupSpec{Roles: just("admin")})
 	inner := m.otherGroup("inner", api.GroupSpec{Parents: just(admins)})
 	m.CreateUser(m.name+"-root", "admin")
