@@ -138,7 +138,12 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 	if _, err := f.State.Propose(ctx, o, &a.begin); err != nil {
 		return d, false, err
 	}
-	if err := f.finishFeed(ctx); err != nil {
+	err = f.finishFeed(ctx)
+	if err == nil && d.changed+d.removed > 0 {
+		// The leader's job may have made the last step, which the store shows before token checks do. An empty step waits for them.
+		_, err = f.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.AdvanceFeed{})
+	}
+	if err != nil {
 		refusal := iam.Unavailable(time.Second, "The data update (feed) was accepted, but is not fully applied yet. "+
 			"The site finishes this by itself, so you don't need to import it again. To check, run \"keystone site status\".")
 		refusal.Cause = err
