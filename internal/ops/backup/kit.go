@@ -92,7 +92,7 @@ func (k *Kit) encrypt(passphrase string) ([]byte, error) {
 		Settings:   k.Settings,
 		Files:      k.Files,
 	}
-	if err := errors.Join(json.NewEncoder(w).Encode(content), w.Close()); err != nil {
+	if err := errors.Join(json.NewEncoder(w).Encode(content), w.Close()); err != nil { //nolint:gosec // w encrypts the secret
 		return nil, err
 	}
 	if sealed.Len() > largestKit {
