@@ -229,11 +229,11 @@ func TestImportKeepsPasswords(t *testing.T) {
 	unusable := theirs(3, "cat", "$weird$")
 	unusable.User.PasswordHash = iam.UnusableHash
 	unusable.User.PasswordChangedAt = m.now + 2
-	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: the user keeps their current password, because the source has no password in a hash format that Keystone supports", people(unusable))
+	s.want("+0 ~1 =0 -0 !0; user updated password_hash: Keystone can't check passwords against this hash: the user needs a new password", people(unusable))
 }
 
 // TestImportMendsUnusableHashes: a hash that nobody could verify gives way to what the source has now, though the source
-// has not changed it: a later version may know its form. One that is of use does not give way to one that is not.
+// has not changed it: a later version may know its form. A usable hash ends when the source replaces it with an unusable one.
 func TestImportMendsUnusableHashes(t *testing.T) {
 	m := peopled(t)
 	s := importInto(m)
@@ -249,7 +249,7 @@ func TestImportMendsUnusableHashes(t *testing.T) {
 		t.Errorf("the hash is %q", got)
 	}
 	other := with(theirs(3, "cat", "$newer$hash"), func(u *iam.User) { u.PasswordHash, u.PasswordChangedAt = "!$newer$hash", m.now+1 })
-	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: the user keeps their current password, because the source has no password in a hash format that Keystone supports", people(other))
+	s.want("+0 ~1 =0 -0 !0; user updated password_hash: Keystone can't check passwords against this hash: the user needs a new password", people(other))
 	if n := Needs(s.command(kept("!$new$hash"))); n != 2 {
 		t.Errorf("a node of version %d gets a hash that it would take for one of use", n)
 	}

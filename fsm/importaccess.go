@@ -162,7 +162,7 @@ func (b *importing) endWithdrawnAccess(old, u iam.User, row ImportedUser, was ia
 		dropTickets(b.tx, u.ID)
 		b.endCredentialsMadeBy(iam.ImportUser, u.ID)
 	}
-	hadPassword := !iam.Unusable(old.PasswordHash) || (old.PasswordHash == iam.WithheldHash && b.m.Has(ruleRefusedRowsOnlyNarrow))
+	hadPassword := !iam.Unusable(old.PasswordHash) || (old.PasswordHash != iam.UnusableHash && b.m.Has(ruleReplacedHashesEnd))
 	switch passwordRemoved := u.PasswordHash == iam.UnusableHash && hadPassword; {
 	case offboards:
 		signOut(b.m, access.SignedOut, "user.offboarded")

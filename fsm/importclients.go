@@ -367,7 +367,7 @@ func (b *importing) changedClient(c, source iam.Client, p *columnGroups, was []b
 	if p.optionalChanged(clientSignIn, was, c.Configured()) {
 		c.SignIn = source.SignIn
 	}
-	if b.takesSecret(c, source, p.changed(was, clientSecret), was) {
+	if b.takesSecret(c, source, p, was) {
 		c.SecretDigest, c.SecretHash = source.SecretDigest, source.SecretHash
 		copyPreviousSecret(&c, &source)
 	}
@@ -394,7 +394,9 @@ func (b *importing) changedClient(c, source iam.Client, p *columnGroups, was []b
 }
 
 // takesSecret tells whether to import the source's secret. A secret that was created here stays, because programs already use it.
-func (b *importing) takesSecret(here, source iam.Client, changed bool, marks []byte) bool {
+func (b *importing) takesSecret(here, source iam.Client, p *columnGroups, marks []byte) bool {
+	changed := p.changed(marks, clientSecret)
+	replaced := b.m.Has(ruleReplacedHashesEnd) && !isMarkOfHash(p.marks, clientSecret, "")
 	switch {
 	case b.mends(here.SecretHash, source.SecretHash):
 		return true
@@ -402,7 +404,7 @@ func (b *importing) takesSecret(here, source iam.Client, changed bool, marks []b
 	case here.SecretDigest != nil && !b.hasImportedDigest(here, marks):
 		b.note("client_secret_hash", b.m.wording("a secret was made here and stays",
 			"the client keeps the secret that was created in Keystone. The secret from the source was not imported"))
-	case b.unusable(source.SecretHash):
+	case b.unusable(source.SecretHash) && !replaced:
 		b.note("client_secret_hash", b.m.wording("the secret that is set here stays",
 			"the client keeps its current secret, because the source has no secret in a hash format that Keystone supports"))
 	default:

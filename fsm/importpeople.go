@@ -64,7 +64,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	}
 	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
 		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(id, row.Posix) && slices.Equal(sshKeyIDs(row.SSHKeys), rec.SSHKeys) &&
-		b.sameAccess(row, rec)
+		b.sameAccess(row, rec) && !b.outlivesSource(old, row, rec)
 	switch {
 	case exists && known && same && (!b.mends(old.PasswordHash, row.User.PasswordHash) || b.revivesPassword(old, row.User, false, rec)):
 		b.done(iam.ImportUser, id, iam.ImportUnchanged)
@@ -112,6 +112,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	b.followSuspension(&u, row, &rec)
 	outcome := b.putUser(old, u, exists)
 	b.endWithdrawnAccess(old, u, row, was)
+	b.endLoginsOfReplacedPassword(old, row, was)
 	outcome = b.takeBelongings(u, row, &rec, outcome)
 	rec.Marks, rec.Details = p.marks, marks
 	b.remember(rec)
@@ -152,7 +153,9 @@ func (b *importing) merged(row ImportedUser, old iam.User, exists bool, p *colum
 		source := u
 		u = b.changedUser(old, source, changed)
 		b.addFirstAttributes(&u, source, rec.Marks)
-		if !row.hasNoPassword() || !b.m.Has(ruleImportsFollowAccess) { // otherwise see removePassword
+		if b.outlivesSource(old, row, *rec) {
+			takeUnsupportedHash(&u, source)
+		} else if !row.hasNoPassword() || !b.m.Has(ruleImportsFollowAccess) { // otherwise see removePassword
 			b.password(&u, source, old, changed(userPassword), rec)
 		}
 	}

@@ -60,6 +60,9 @@ const ruleImportsFollowAccess versionRule = 6
 // ruleRefusedRowsOnlyNarrow: a refused row changes only the fields that importnarrow.go lists, and is counted if it does.
 const ruleRefusedRowsOnlyNarrow versionRule = 7
 
+// ruleReplacedHashesEnd: an imported password or secret stops working when its source has a hash that Keystone can't check.
+const ruleReplacedHashesEnd versionRule = 7
+
 // ruleFirstManagersAreMarked: the first import of a group records its managers and protection, so that the second can remove them.
 const ruleFirstManagersAreMarked versionRule = 7
 

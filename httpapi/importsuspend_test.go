@@ -85,7 +85,7 @@ func TestFileRemovesAPassword(t *testing.T) {
 		"dan": "dn: uid=dan\nuid: dan\nuserPassword: {CRYPT}%s\n",
 	} {
 		s.upload(fileOf(user, fmt.Sprintf(form, hash)), oneCreated)
-		for _, value := range []string{"!", hash, "*", hash, "!!", hash} {
+		for _, value := range []string{"!", hash, "*", hash, "!!", hash, "$new$0123456789$0123456789", hash, "rl0uE5Wlx8pBc", hash} {
 			s.upload(fileOf(user, fmt.Sprintf(form, value)), oneUpdated)
 			s.wantSignIn("with "+value, user, value == hash)
 		}

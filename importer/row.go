@@ -107,7 +107,7 @@ func (r *row) hash(name string) string {
 	text, _ := r.value(name)
 	if len(text) > maxHash || !utf8.ValidString(text) {
 		r.keep(name, "is not a password hash, so the user must set a new password")
-		return ""
+		return iam.UnsupportedHash
 	}
 	return text
 }

@@ -148,6 +148,9 @@ const UnusableHash = "!"
 // WithheldHash replaces a password or a client's secret that a refused row has changed. The next valid row brings the new one.
 const WithheldHash = UnusableHash + "withheld"
 
+// UnsupportedHash stands for a value of the source that is not stored, because it may be a password in plain text.
+const UnsupportedHash = UnusableHash + "unsupported"
+
 // Unusable tells whether a hash is one that nobody could verify when it came in.
 func Unusable(hash string) bool { return strings.HasPrefix(hash, UnusableHash) }
 

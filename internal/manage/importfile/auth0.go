@@ -267,9 +267,9 @@ func (r *row) readAuth0Part(name string, p auth0Part) {
 	case "custom_password_hash":
 		switch {
 		case !slices.Contains([]string{"argon2", "bcrypt", "ldap", "pbkdf2"}, p.Algorithm):
-			r.note("password_hash", "was left out, because the algorithm in \"custom_password_hash\" is not argon2, bcrypt, ldap or pbkdf2")
+			r.leavePassword("was left out, because the algorithm in \"custom_password_hash\" is not argon2, bcrypt, ldap or pbkdf2")
 		case !isBlank(p.Salt):
-			r.note("password_hash", "was left out, because Keystone can't import a \"custom_password_hash\" that has a separate salt")
+			r.leavePassword("was left out, because Keystone can't import a \"custom_password_hash\" that has a separate salt")
 		default:
 			r.setHash(p.Hash.Value)
 		}

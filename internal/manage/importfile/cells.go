@@ -160,7 +160,7 @@ func (r *row) setPassword(text string) {
 	if strings.ContainsAny(text, "${") || noPasswordHash.MatchString(text) {
 		r.setHash(text)
 	} else if text != "" {
-		r.note("password_hash", "was left out: passwords in plain text are not imported")
+		r.leavePassword("was left out: passwords in plain text are not imported")
 	}
 }
 

@@ -66,6 +66,6 @@ func (r *row) setHtpasswdHash(hash string) {
 	if hash == "" || strings.ContainsAny(hash[:1], "${!") || noPasswordHash.MatchString(hash) {
 		r.setHash(hash)
 	} else {
-		r.note("password_hash", "the password was left out, because it is plain text or an unsupported DES crypt hash. Give the user a new password")
+		r.leavePassword("the password was left out, because it is plain text or an unsupported DES crypt hash. Give the user a new password")
 	}
 }

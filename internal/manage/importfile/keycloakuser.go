@@ -156,7 +156,7 @@ func (r *row) readKeycloakAttributes(all map[string]api.StringList) {
 func (r *row) readKeycloakCredential(c keycloakCredential) {
 	switch {
 	case c.Type == "password" && c.Secret == "":
-		r.note("password_hash", "was left out: passwords in plain text are not imported")
+		r.leavePassword("was left out: passwords in plain text are not imported")
 	case c.Type == "password":
 		hash, _ := json.Marshal(keycloakCredential{Type: c.Type, Data: c.Data, Secret: c.Secret}) // strings that were JSON before
 		r.setHash(string(hash))

@@ -251,7 +251,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 	if hash := e.first("userpassword"); strings.HasPrefix(hash, "{") || lockedHash.MatchString(hash) || noPasswordHash.MatchString(hash) {
 		r.setHash(hash)
 	} else if hash != "" {
-		r.note("password_hash", "was left out: passwords in plain text are not imported")
+		r.leavePassword("was left out: passwords in plain text are not imported")
 	}
 	primary := e.primaryGroupKey()
 	if r.groups = d.groupsOf(e, "uid "+iam.Fold(u.Username), "gid "+e.first("gidnumber"), primary); len(d.groups) > 0 {

@@ -47,6 +47,8 @@ type row struct {
 	factor      secondFactor
 	isPosix     bool // the file has a uid or gid for it
 	noPassword  bool // the file says that the user has none, which removes an imported password
+	// unsupportedPassword says that the file has a password that can't be imported. An earlier imported one stops working.
+	unsupportedPassword bool
 	auth0Row
 
 	told    []string // the members of api.ImportUser about which the file says something, if only that they are empty
@@ -103,18 +105,27 @@ func (r *row) setHash(hash string) {
 		r.noPassword = true
 		r.note("password_hash", "says that the user has no password. A password from an earlier import is removed")
 	case strings.ContainsAny(hash[:1], "${!") || errors.Is(err, secret.ErrDESCrypt):
-		r.note("password_hash", "was left out: "+err.Error())
+		r.leavePassword("was left out: " + err.Error())
 	default:
-		r.note("password_hash", "was left out: it is plain text, or a hash of an unknown format")
+		r.leavePassword("was left out: it is plain text, or a hash of an unknown format")
 	}
+}
+
+func (r *row) leavePassword(reason string) {
+	r.unsupportedPassword = true
+	r.note(fieldHash, reason)
 }
 
 // sentUser returns the row's user as the cluster gets it.
 func (r *row) sentUser() api.ImportUser {
 	user := r.user
 	user.ID, user.Roles, user.Groups = r.id, r.roles, r.groups
-	if r.noPassword && user.PasswordHash == "" {
+	switch {
+	case user.PasswordHash != "":
+	case r.noPassword:
 		user.PasswordHash = iam.UnusableHash
+	case r.unsupportedPassword:
+		user.PasswordHash = iam.UnsupportedHash
 	}
 	return user
 }

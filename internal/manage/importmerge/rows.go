@@ -120,6 +120,10 @@ func (in *importIn) hash(kind iam.ImportKind, id iam.ID, field, hash string) (ke
 		in.reasons[rowField{kind, id, field}] = "is missing in the source. " + remedy
 		return iam.UnusableHash, sum[:]
 	}
+	if hash == iam.UnsupportedHash {
+		in.reasons[rowField{kind, id, field}] = "is not a supported hash. " + remedy
+		return iam.UnusableHash, sum[:]
+	}
 	kept, err := secret.Keep(hash)
 	if err != nil {
 		reason := err.Error() + ". " + remedy

@@ -1,0 +1,77 @@
+package importer_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/importer"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testpostgres"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// tenUsers returns a source with the users user1 to user10, and an empty cluster.
+func tenUsers(t *testing.T) (database string, n *testcluster.Node) {
+	t.Helper()
+	database = testpostgres.Database(t)
+	execute(t, database, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, status text DEFAULT 'active', locked_until text);
+		INSERT INTO users SELECT n, 'user' || n, `+quotedHash(t)+` FROM generate_series(1, 10) n`)
+	return database, testcluster.Start(t, 1).Nodes[0]
+}
+
+func importFrom(t *testing.T, database string, o importer.Options) *importer.Report {
+	t.Helper()
+	report, err := open(t, database).Import(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report
+}
+
+// wantShutOut checks who is disabled, suspended or without a password.
+func wantShutOut(t *testing.T, n *testcluster.Node, want string) {
+	t.Helper()
+	var all []string
+	for u := range usersOf(t, n) {
+		switch {
+		case !u.Active:
+			all = append(all, u.Username+" disabled")
+		case u.Suspended():
+			all = append(all, u.Username+" suspended")
+		case iam.Unusable(u.PasswordHash):
+			all = append(all, u.Username+" without password")
+		}
+	}
+	slices.Sort(all)
+	if got := strings.Join(all, ", "); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestUnsupportedHashEndsTheOldPassword(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, `CREATE TABLE service_clients (id int PRIMARY KEY, client_id text, client_secret_hash text);
+		INSERT INTO service_clients VALUES (1, 'shop', `+quotedHash(t)+`)`)
+	importFrom(t, database, options(t, n))
+	for _, hash := range []string{"'$new$0123456789$0123456789'", "'plain text'", "repeat('x', 3000)"} {
+		if _, err := n.Operator().Login(t.Context(), api.TokenRequest{Username: "user1", Password: hashedPassword}); err != nil {
+			t.Fatal(err)
+		}
+		execute(t, database, "UPDATE users SET password_hash = "+hash+" WHERE id = 1", "UPDATE service_clients SET client_secret_hash = "+hash)
+		importFrom(t, database, options(t, n))
+		wantShutOut(t, n, "user1 without password")
+		if err := n.Running().Store().View(func(r *store.Reader) error {
+			if c, _ := r.ClientByClientID("shop"); !iam.Unusable(c.SecretHash) {
+				t.Errorf("the old secret outlasts %s", hash)
+			}
+			return nil
+		}); err != nil {
+			t.Fatal(err)
+		}
+		execute(t, database, "UPDATE users SET password_hash = "+quotedHash(t), "UPDATE service_clients SET client_secret_hash = "+quotedHash(t))
+		importFrom(t, database, options(t, n))
+	}
+}
