@@ -38,6 +38,8 @@ var accessRules = []string{
 type Access struct {
 	Rule   string
 	Values []string
+
+	guessed bool // Values come from the column, not from a mapping
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -117,6 +119,7 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 		}
 		g := gate{a, Access{Rule: rule}}
 		if rule == accessOneOf {
+			g.means.guessed = true
 			if g.means.Values, clear, err = s.statuses(ctx, conn, t, a); err != nil {
 				return nil, nil, err
 			}
@@ -173,7 +176,7 @@ func doubt(t *table, columns []string) error {
 // guard turns the gates into the table's SQL conditions.
 func (t *table) guard(gates []gate) {
 	t.gates = gates
-	var gone, out, unverified, needsFactor, mustChange []string
+	var gone, out, unverified, needsFactor, mustChange, unknownStatus []string
 	for _, g := range gates {
 		condition, _ := g.sql()
 		if rule, _ := guessAccess(g.column); rule == accessVerified && g.means.Rule == accessAllowed {
@@ -202,6 +205,11 @@ func (t *table) guard(gates []gate) {
 			out = append(out, condition)
 			t.timed = g.column.name
 		default:
+			if g.means.guessed && t.tableSpec == usersShape {
+				var unknown string
+				condition, unknown = g.byStatusWords(condition)
+				unknownStatus = append(unknownStatus, unknown)
+			}
 			out = append(out, condition)
 			lost := slices.DeleteFunc(accountstate.WordsFor(accountstate.Deleted, accountstate.Database), func(v string) bool { return slices.Contains(g.means.Values, v) })
 			gone = append(gone, "coalesce(lower(btrim("+g.name()+"::text)), '') IN ("+literals(lost)+")")
@@ -215,6 +223,7 @@ func (t *table) guard(gates []gate) {
 	}
 	t.gone, t.out, t.unverified = anyOf(gone), anyOf(out), anyOf(unverified)
 	t.needsFactor, t.mustChange = anyOf(needsFactor), anyOf(mustChange)
+	t.unknownStatus = unknownStatus
 }
 
 // anyOf joins SQL conditions with OR. None of them may evaluate to null.

@@ -83,6 +83,8 @@ type table struct {
 	needsFactor, mustChange string // likewise
 	timed                   string // a gate column that depends on the current time, if any
 
+	unknownStatus []string // SQL conditions; see byStatusWords
+
 	// elsewhere is true if the source's administrators belong to another application, and get no admin rights in Keystone.
 	elsewhere bool
 
@@ -135,7 +137,7 @@ func (t *table) selected() string {
 			names = append(names, t.text(f.name))
 		}
 	}
-	return strings.Join(append(names, t.gone, t.out, t.unverified, t.needsFactor, t.mustChange), ", ")
+	return strings.Join(append(names, t.gone, t.out, t.unverified, t.needsFactor, t.mustChange, anyOf(t.unknownStatus)), ", ")
 }
 
 func (t *table) isTime(at int) bool {

@@ -75,3 +75,20 @@ func TestUnsupportedHashEndsTheOldPassword(t *testing.T) {
 		importFrom(t, database, options(t, n))
 	}
 }
+
+func TestNewStatusWordSuspends(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	running := open(t, database) // it has seen only the word "active"
+	for _, step := range [][2]string{
+		{"status = 'active'", ""},
+		{"status = (ARRAY['sabbatical', 'Enabled', 'banned', NULL])[id] WHERE id <= 4", "user1 suspended, user3 disabled, user4 suspended"},
+		{"status = 'active' WHERE id <> 3", "user3 disabled"},
+	} {
+		execute(t, database, "UPDATE users SET "+step[0])
+		if err := running.Sync(t.Context(), o); err != nil {
+			t.Fatal(err)
+		}
+		wantShutOut(t, n, step[1])
+	}
+}

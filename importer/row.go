@@ -37,6 +37,7 @@ type row struct {
 
 	gone, out, unverified   bool             // results of the table's gate conditions
 	needsFactor, mustChange bool             // what columns demand of a user
+	unknownStatus           bool             // see byStatusWords
 	hadFactor               bool             // an old export's audit log shows a second factor
 	notes                   []iam.FieldError // about values that were changed or left out
 
@@ -318,6 +319,7 @@ func (r *row) user() api.ImportUser {
 	}
 	r.logins(&u)
 	r.extendUser(&u)
+	u.Active = r.doubtStatus(u.Active)
 	u.UnreadableFields = r.guessed
 	u.HasFactor = u.HasFactor || r.hadFactor
 	u.Suspended = u.Suspended && !r.out

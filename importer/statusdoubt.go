@@ -1,0 +1,31 @@
+package importer
+
+import (
+	"github.com/keystone-auth/keystone/internal/wire/accountstate"
+)
+
+// Without a list in the mapping, a status column is read by its words. An import checks at its start that it knows them all, but a new
+// word can appear while a sync runs. Such a word is a doubt, so it suspends the user.
+
+// byStatusWords splits the condition of a guessed list into the words that are known to block a user, and those that are unknown.
+func (g gate) byStatusWords(unlisted string) (blocked, unknown string) {
+	isWordFor := func(meanings ...accountstate.StatusWord) string {
+		var words []string
+		for _, meaning := range meanings {
+			words = append(words, accountstate.WordsFor(meaning, accountstate.Database)...)
+		}
+		return "(translate(coalesce(lower(" + g.name() + "::text), ''), '_- ', '') IN (" + literals(words) + "))"
+	}
+	known := isWordFor(accountstate.Active, accountstate.Member, accountstate.Disabled, accountstate.Deleted)
+	return isWordFor(accountstate.Disabled, accountstate.Deleted), "(" + unlisted + " AND NOT " + known + ")"
+}
+
+// doubtStatus keeps out a user whom nothing but an unknown status word may block.
+func (r *row) doubtStatus(active bool) bool {
+	if active && r.unknownStatus {
+		r.guessed = append(r.guessed, "is_active")
+		r.keep("is_active", "the user's status is a word that Keystone does not know. List the values that allow sign-in under \"access\" in the mapping")
+		return false
+	}
+	return active
+}
