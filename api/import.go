@@ -53,6 +53,8 @@ type ImportRequest struct {
 	// How many users the import may suspend because of unreadable rows. With 0, the limit is 10% of up to 1,000 imported users, 5% of more
 	// than 2,000, and at least 3. If a batch exceeds the limit, Keystone suspends none of its users, and counts them in `at_brake`.
 	MostSuspended int `json:"most_suspended,omitempty"`
+	// How many users all batches of this run would suspend, as dry runs have shown. If that exceeds the limit, no batch suspends anybody.
+	ExpectedSuspensions int `json:"expected_suspensions,omitempty"`
 
 	// Set to true if the source may have forgotten who has a second factor. Users whom you sent with `has_second_factor` earlier then
 	// still count as having one.

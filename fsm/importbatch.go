@@ -43,6 +43,8 @@ type ImportBatch struct {
 
 	// MostSuspended is the limit for ApplyBrake. 0 means iam.MostVanished.
 	MostSuspended int `cbor:"-"`
+	// ExpectedSuspensions tells ApplyBrake how many users the whole run would suspend.
+	ExpectedSuspensions int `cbor:"-"`
 	// Rehearsal marks a dry run, which skips the cursor check.
 	Rehearsal bool `cbor:"-"`
 }

@@ -45,7 +45,7 @@ func (c *ImportBatch) ApplyBrake(r *store.Reader, now iam.Time, dryRun bool) {
 	if len(doubted) == 0 {
 		return
 	}
-	if len(state.AtBrake) < iam.MaxAtBrake && c.maySuspend(r, state.RecentlySuspended(now)+len(distinct(users))) {
+	if len(state.AtBrake) < iam.MaxAtBrake && c.maySuspend(r, state.RecentlySuspended(now)+len(distinct(users))) && c.maySuspend(r, c.ExpectedSuspensions) {
 		return
 	}
 	for _, account := range doubted {

@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/importfile"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/store"
@@ -90,5 +91,42 @@ func TestNewStatusWordSuspends(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantShutOut(t, n, step[1])
+	}
+}
+
+func TestBrakeJudgesTheWholeRun(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Batch = 2
+	importFrom(t, database, o.Options)
+	execute(t, database, "UPDATE users SET locked_until = '12/31/2045'")
+	file := func(date string) api.RefusalEffects {
+		text := strings.ReplaceAll("username,password_hash,expires_at\nada,@\nben,@\ncem,@\ndan,@\n", "@", strings.Trim(quotedHash(t), "'")+","+date)
+		f, err := importfile.Open(t.Context(), strings.NewReader(text), int64(len(text)), importfile.Options{Name: "people"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		report, err := importer.ImportFile(t.Context(), f, o.Options, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return report.Counts[0].RefusalEffects
+	}
+	file("2999-12-31")
+	for _, o.DryRun = range []bool{true, false} {
+		if got := importFrom(t, database, o.Options).Sum().RefusalEffects; got.AtBrake != 10 || got.Suspended != 0 {
+			t.Errorf("database, dry run %t: %+v", o.DryRun, got)
+		}
+		if got := file("12/31/2999"); got.AtBrake != 4 || got.Suspended != 0 {
+			t.Errorf("file, dry run %t: %+v", o.DryRun, got)
+		}
+	}
+	if got := caughtUp(t, database, o); got.AtBrake != 10 || got.Suspended != 0 {
+		t.Errorf("sync: %+v", got)
+	}
+	o.MostSuspended = 10
+	if got := importFrom(t, database, o.Options).Sum(); got.Suspended != 10 {
+		t.Errorf("after the decision: %+v", got)
 	}
 }

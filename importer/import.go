@@ -60,7 +60,7 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	s.named(o.Name)
 	o.RateLimits = o.RateLimits || s.exported
 	report := &Report{Source: o.Name, Database: s.Where(), DryRun: o.DryRun, Notes: []api.ImportNote{}, Reasons: []Reason{}, Tables: []Counts{}}
-	send := &sender{o: o, report: report, waits: min(o.Patience, atFirst)}
+	send := &sender{o: o, report: report, brake: runBrake{source: s}, waits: min(o.Patience, atFirst)}
 	from, err := send.begin(ctx)
 	if err != nil {
 		return report, err
@@ -117,6 +117,7 @@ type sender struct {
 	state  api.ImportState
 	report *Report
 	pace   pace
+	brake  runBrake
 
 	source *Source // nil for a file
 
@@ -226,6 +227,9 @@ func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	}
 	groupNotes, err := s.noteSharedGroups(ctx, r.Groups)
 	if err != nil {
+		return answer, err
+	}
+	if err := s.announceSuspensions(ctx, &r); err != nil {
 		return answer, err
 	}
 	key := iam.NewID().String()

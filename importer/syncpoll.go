@@ -183,6 +183,9 @@ func (y *syncer) clock(ctx context.Context) (now time.Time, err error) {
 // updated sends the rows with updated_at after since. That column has the transaction's start time or the application's time,
 // but becomes visible only at commit. So polls overlap, and rows that were already sent are skipped.
 func (y *syncer) updated(ctx context.Context, since time.Time) error {
+	if y.status.get(time.Now()).AtBrake == 0 { // rows at the brake come with each poll, and are counted again with the next full one
+		y.send.brake.expected = 0
+	}
 	p, gone := &request{y: y}, map[*tableSpec][]string{}
 	for _, s := range sendOrder {
 		t := y.source.tables[s]

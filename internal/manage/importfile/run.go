@@ -34,6 +34,8 @@ type Run struct {
 
 	Progress func(kind string, done int)    `json:"-"` // called after each batch, if set
 	Note     func(api.ImportFileNote) error `json:"-"` // called with every note, also beyond those of the report, if set
+
+	expectedSuspensions int
 }
 
 const (
@@ -47,9 +49,14 @@ const (
 // Import sends the file to the cluster. The report is of what was done until then, also beside an error.
 func (f *parsedFile) Import(ctx context.Context, to Cluster, o Run) (api.ImportFileReport, error) {
 	o.OnConflict, o.Batch = cmp.Or(o.OnConflict, api.ConflictSkip), cmp.Or(o.Batch, usualBatch)
+	var err error
+	if o.expectedSuspensions, err = f.countSuspensions(ctx, to, o); err != nil {
+		return f.newRun(to, o).finish(), err
+	}
 	if o.OnConflict == api.ConflictFail {
 		// A batch fails as a whole, but those before it would stay. So the whole file is tried first.
 		trial := f.newRun(to, Run{OnConflict: api.ConflictSkip, Batch: o.Batch, DryRun: true, MostSuspended: o.MostSuspended})
+		trial.o.expectedSuspensions = o.expectedSuspensions
 		if o.DryRun {
 			trial.o.Note, trial.o.Progress = o.Note, o.Progress
 		}
@@ -61,7 +68,7 @@ func (f *parsedFile) Import(ctx context.Context, to Cluster, o Run) (api.ImportF
 		}
 	}
 	r := f.newRun(to, o)
-	err := r.all(ctx)
+	err = r.all(ctx)
 	return r.finish(), err
 }
 
@@ -222,6 +229,7 @@ func (r *run) send(ctx context.Context, place string) error {
 	r.request, r.rows, r.size = api.ImportRequest{}, nil, 0
 	request.Source, request.OnConflict, request.DryRun, request.IgnoreRateLimits = r.file.source, r.o.OnConflict, r.o.DryRun, true
 	request.MostSuspended = r.o.MostSuspended
+	request.ExpectedSuspensions = r.o.expectedSuspensions
 	request.After, request.Cursor = r.cursor, cursorPrefix+r.file.digest+" "+place
 	request.Partial = &api.ImportPartial{Fields: slices.Sorted(maps.Keys(r.file.told)), DefinesGroups: r.file.definesGroups}
 	if r.file.o.VerifyAddresses && r.file.told[fieldEmail] && !r.file.told[fieldVerified] {

@@ -45,6 +45,7 @@ func readImport(r api.ImportRequest, now iam.Time) *importIn {
 		reasons: map[rowField]string{}, apps: map[iam.ID][]iam.ImportedApp{}, identities: map[iam.ID][]iam.ImportedIdentity{},
 	}
 	in.batch.MostSuspended = r.MostSuspended
+	in.batch.ExpectedSuspensions = r.ExpectedSuspensions
 	in.batch.StrictFactors = r.StrictFactors
 	in.batch.KeepRates = r.IgnoreRateLimits && len(r.Clients) > 0
 	for _, s := range r.Scopes {

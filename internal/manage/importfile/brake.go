@@ -1,0 +1,35 @@
+package importfile
+
+import (
+	"context"
+
+	"github.com/keystone-auth/keystone/api"
+)
+
+// countSuspensions returns how many users the whole file would suspend, so that the cluster's brake holds from the first batch on.
+func (f *parsedFile) countSuspensions(ctx context.Context, to Cluster, o Run) (int, error) {
+	if len(f.repeated) == 0 { // no row is refused
+		return 0, nil
+	}
+	counter := &suspensionCounter{Cluster: to}
+	trial := Run{OnConflict: o.OnConflict, Batch: o.Batch, DryRun: true}
+	if trial.OnConflict == api.ConflictFail {
+		trial.OnConflict = api.ConflictSkip
+	}
+	err := f.newRun(counter, trial).all(ctx)
+	return counter.users, err
+}
+
+// suspensionCounter passes on only the batches that have unreadable rows.
+type suspensionCounter struct {
+	Cluster
+	users int
+}
+
+func (c *suspensionCounter) Import(ctx context.Context, r api.ImportRequest) (answer api.ImportResponse, err error) {
+	if len(r.BlockedUsers) > 0 {
+		answer, err = c.Cluster.Import(ctx, r)
+		c.users += answer.Suspended + answer.AtBrake
+	}
+	return answer, err
+}
