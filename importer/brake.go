@@ -17,7 +17,7 @@ type runBrake struct {
 
 // announceSuspensions sets the request's ExpectedSuspensions.
 func (s *sender) announceSuspensions(ctx context.Context, r *api.ImportRequest) error {
-	if s.brake.source == nil {
+	if s.brake.source == nil || r.MostSuspended > s.o.MostSuspended { // see suspendMissing
 		return nil
 	}
 	if s.brake.expected == 0 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer"
@@ -129,4 +130,31 @@ func TestBrakeJudgesTheWholeRun(t *testing.T) {
 	if got := importFrom(t, database, o.Options).Sum(); got.Suspended != 10 {
 		t.Errorf("after the decision: %+v", got)
 	}
+}
+
+func TestMissingRowSuspends(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	o.FullEvery = time.Hour
+	for _, step := range []struct {
+		change, shutOut string
+		deleted         int64
+	}{
+		{"CREATE SCHEMA aside; CREATE TABLE aside.saved AS TABLE users", "", 0},
+		{"DELETE FROM users WHERE id <= 3", "user1 suspended, user2 suspended, user3 suspended", 0},
+		{"DELETE FROM users WHERE id = 4", "user1 suspended, user2 suspended, user3 suspended, user4 suspended", 0},
+		{"INSERT INTO users SELECT * FROM aside.saved WHERE id <= 2", "user3 suspended, user4 suspended", 0},
+		{"UPDATE users SET username = 'User3' WHERE id = 9", "user4 suspended", 1},
+		{"UPDATE users SET status = 'deleted' WHERE id = 5", "user4 suspended", 1},
+	} {
+		execute(t, database, step.change)
+		if got := caughtUp(t, database, o); got.Deleted != step.deleted || got.Refused != 0 {
+			t.Errorf("%s: %+v", step.change, got)
+		}
+		wantShutOut(t, n, step.shutOut)
+	}
+	o.DeleteMissing = true
+	caughtUp(t, database, o)
+	wantShutOut(t, n, "")
 }

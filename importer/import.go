@@ -215,7 +215,7 @@ func (s *sender) one(ctx context.Context, b *batch) error {
 func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.ImportResponse, err error) {
 	r.Source, r.After, r.OnConflict, r.DryRun = s.o.Name, s.state.Cursor, s.o.OnConflict, s.o.DryRun
 	r.IgnoreRateLimits = !s.o.RateLimits && len(r.Clients) > 0
-	r.MostSuspended = s.o.MostSuspended
+	r.MostSuspended = max(r.MostSuspended, s.o.MostSuspended)
 	r.KeepFactorOwners = s.keepFactorOwners && len(r.Users) > 0
 	r.StrictFactors = s.strictFactors
 	if r.Cursor == r.After && !r.DryRun {

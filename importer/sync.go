@@ -36,6 +36,8 @@ type SyncOptions struct {
 	Overlap      time.Duration // how much later than its updated_at a change may be committed
 	MaxDeleted   int           // rows of a table that may go in one step; 0 = a share of them
 	UntilIdle    bool          // end when the cluster has caught up
+	// DeleteMissing deletes the users whom a comparison does not find in the source, instead of suspending them.
+	DeleteMissing bool
 	// Confirmed allows, once, what a [MassDeletionError] has reported: the number of rows by table.
 	Confirmed map[string]int
 	// Status is called after any progress, and once a second.
@@ -209,6 +211,9 @@ func (y *syncer) begin(ctx context.Context) (err error) {
 	cursor := y.send.state.Cursor
 	if y.kept, y.part = parsePlace(cursor); y.kept.phase == "" && cursor != "" && cursor != ended {
 		return errors.New("the import of this source has not finished: run keystone import until it completes, and then keystone sync")
+	}
+	if y.o.DeleteMissing && y.kept.phase == following {
+		y.kept = syncPlace{} // only a comparison finds the missing users
 	}
 	return y.reconsiderBrake(ctx)
 }

@@ -129,9 +129,11 @@ func (y *syncer) namedAgain(ctx context.Context, conn *pgx.Conn, s *tableSpec, i
 	return again, err
 }
 
-// gone deletes the rows that an import brought and that the source has no more. None is deleted if there are too many.
+// gone deletes the rows that an import brought and that the source has no more. It changes nothing if there are too many. For users,
+// see sortGoneUsers.
 func (y *syncer) gone(ctx context.Context) error {
 	missing := map[*tableSpec][]string{}
+	var suspended []string
 	for _, s := range deleteOrder {
 		if y.source.tables[s] == nil || s == tokensShape && !y.o.Sessions {
 			continue // nothing of that kind is followed
@@ -171,9 +173,21 @@ func (y *syncer) gone(ctx context.Context) error {
 				break
 			}
 		}
-		if err := y.admitDeletions(s, len(missing[s]), brought); err != nil {
-			return err
+		absent := len(missing[s])
+		affected := absent
+		if s == usersShape {
+			var err error
+			if missing[s], suspended, err = y.sortGoneUsers(ctx, missing[s]); err != nil {
+				return err
+			}
+			affected = len(missing[s]) + len(suspended)
 		}
+		if err := y.admitDeletions(s, affected, brought); err != nil {
+			return &MassDeletionError{Table: s.name, Gone: absent, Imported: brought} // including the users who have no access to lose
+		}
+	}
+	if err := y.suspendMissing(ctx, suspended); err != nil {
+		return err
 	}
 	p := &request{y: y}
 	if err := p.deleteAdmitted(ctx, missing); err != nil {

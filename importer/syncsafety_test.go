@@ -96,6 +96,7 @@ func TestSyncLeavesTheSourceWritable(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			database, o := fiftyUsers(t, n, c.schema)
+			o.DeleteMissing = c.method == polling
 			caughtUp(t, database, o)
 			execute(t, database, "UPDATE users SET bio = 'new' WHERE id = 1", "DELETE FROM users WHERE id = 2")
 			if got := caughtUp(t, database, o); got.Method != c.method || got.Updated != 1 || got.Deleted != 1 {
@@ -170,7 +171,11 @@ func TestSyncStopsBeforeMassDeletion(t *testing.T) {
 				t.Fatalf("the sync ended with %v", err)
 			}
 			o.Confirmed, o.FullEvery = map[string]int{"users": 10}, time.Hour
-			if got := caughtUp(t, database, o); got.Deleted != 10 {
+			suspended := 0
+			if c.method == importer.SyncPolling && c.change == hard {
+				suspended = 10
+			}
+			if got := caughtUp(t, database, o); got.Suspended != suspended || got.Deleted != int64(10-suspended) {
 				t.Errorf("once confirmed: %+v", got)
 			}
 		})

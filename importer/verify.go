@@ -32,6 +32,8 @@ type Verification struct {
 	Kinds       []VerifiedKind `json:"kinds"`
 	Differences []Difference   `json:"differences"` // the first of them
 	More        int64          `json:"more"`        // how many are not listed
+	// MissingUsers counts the users who are gone from the source, and suspended or disabled in the cluster. They are no differences.
+	MissingUsers int64 `json:"missing_users,omitempty"`
 }
 
 // VerifiedKind counts the rows of one kind.
@@ -141,6 +143,12 @@ func (v *verifier) here(kind iam.ImportKind, id iam.ID) {
 	record, brought := v.now.Imported(kind, id)
 	if brought && v.derived { // several such sources may have come, each under its own name
 		brought = record.Source == v.o.Name
+	}
+	if brought && kind == iam.ImportUser && !v.o.Strict && !v.exported {
+		if u, _ := v.now.User(id); !u.Active || u.SuspendedBy(iam.DoubtOfImport) {
+			v.report.MissingUsers++
+			return
+		}
 	}
 	if brought || v.o.Strict {
 		v.add(id.String(), OnlyInCluster, "")

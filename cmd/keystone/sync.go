@@ -91,6 +91,7 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.s.Publication, "publication", importer.DefaultPublication, "PostgreSQL publication to use. Any publication other than the default must already exist")
 	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "maximum size of the write-ahead log that PostgreSQL keeps for the replication slot. Above this size, the command drops the slot and stops")
 	f.BoolVar(&r.s.UntilIdle, "until-idle", false, "stop as soon as Keystone has caught up with the database")
+	f.BoolVar(&r.s.DeleteMissing, "delete-missing", false, "delete the users whose rows are missing in the database. By default, they are suspended unless the database shows that it has deleted them")
 	f.BoolVar(&r.drop, "drop", false, "remove the replication slot and the publication "+importer.DefaultPublication+" from the database, and exit without importing")
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
@@ -217,7 +218,7 @@ func (r *syncRun) syncAsking(ctx context.Context, cmd *cobra.Command, source *im
 		}
 		answer := make(chan error, 1)
 		go func() {
-			answer <- cli.Confirm(cmd, fmt.Sprintf("Keystone will delete %d of the %d imported %s, because the source database no longer has them", mass.Gone, mass.Imported, mass.Table))
+			answer <- cli.Confirm(cmd, fmt.Sprintf("Keystone will delete or suspend %d of the %d imported %s, because the source database no longer has them", mass.Gone, mass.Imported, mass.Table))
 		}()
 		select {
 		case <-ctx.Done():

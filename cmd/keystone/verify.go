@@ -41,7 +41,8 @@ does not treat them as differences unless you add --strict:
                   last_login, locked_until, last_used, total_requests or updated_at
   "hashed anew"   passwords whose hash Keystone replaced at a login
 
-A row that was deleted from the database after the import is a difference if Keystone still has it.
+A row that was deleted from the database after the import is a difference if Keystone still has it, unless it is a
+user who is suspended or disabled.
 Sessions, refresh tokens and emailed links are not compared.`,
 		Example: `  keystone import verify --from postgres://reader@db.example.org/auth
   keystone import verify --from postgres://reader@db.example.org/reports --strict --json`,

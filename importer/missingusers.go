@@ -1,0 +1,154 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// A row can be missing because a view is wrong, a table is being reloaded or a dump is incomplete. So a comparison only suspends its user.
+// A deletion needs evidence: a DELETE in the source's log, a column that says so, or another row that has taken the user's name.
+
+// withoutRow returns those of the cluster's IDs for which the source has no user, not even a soft-deleted one.
+func (r *reader) withoutRow(ctx context.Context, ids []string) (map[string]bool, error) {
+	missing := make(map[string]bool, len(ids))
+	for _, id := range ids {
+		missing[id] = true
+	}
+	if len(ids) == 0 {
+		return missing, nil
+	}
+	t := r.source.tables[usersShape]
+	return missing, r.steadily(ctx, func(conn *pgx.Conn) error {
+		rows, err := conn.Query(ctx, "SELECT "+t.text("id")+" FROM "+t.sql(), pgx.QueryResultFormats{pgx.TextFormatCode})
+		if err != nil {
+			return err
+		}
+		defer rows.Close()
+		for rows.Next() {
+			delete(missing, t.clusterID(string(rows.RawValues()[0])))
+		}
+		return rows.Err()
+	})
+}
+
+// user returns a user of the cluster, or the zero value if there is none.
+func (s *sender) user(ctx context.Context, id string) (u api.User, err error) {
+	err = s.steadily(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		u, err = c.User(ctx, id)
+		return err
+	})
+	if refused := new(client.Error); errors.As(err, &refused) && refused.Status == http.StatusNotFound {
+		return api.User{}, nil
+	}
+	return u, s.refusal(err)
+}
+
+// canSuspend is false while the cluster runs the commands of an earlier release.
+func (s *sender) canSuspend(ctx context.Context) (can bool, err error) {
+	err = s.steadily(ctx, func(ctx context.Context, c *client.Client) error {
+		cluster, err := c.Cluster(ctx)
+		can = cluster.Commands >= iam.SuspensionsSince
+		return err
+	})
+	return can, s.refusal(err)
+}
+
+// sortGoneUsers decides about the users whom a comparison did not find. Those who have no access any more are in neither list.
+func (y *syncer) sortGoneUsers(ctx context.Context, gone []string) (deleted, suspended []string, err error) {
+	if len(gone) == 0 || y.o.DeleteMissing || y.source.exported { // an export writes all rows in one transaction
+		return gone, nil, nil
+	}
+	if can, err := y.send.canSuspend(ctx); err != nil || !can {
+		return gone, nil, asClusterError(err)
+	}
+	missing, err := y.read.withoutRow(ctx, gone)
+	if err != nil {
+		return nil, nil, err
+	}
+	var users []missingUser
+	for _, id := range gone {
+		if !missing[id] {
+			deleted = append(deleted, id)
+			continue
+		}
+		u, err := y.send.user(ctx, id)
+		if err != nil {
+			return nil, nil, &clusterError{err}
+		}
+		if u.ID != "" {
+			hasAccess := u.IsActive && !slices.Contains(u.SuspendedBy, iam.DoubtOfImport.Sources()[0])
+			users = append(users, missingUser{id: id, username: u.Username, email: u.Email, hasAccess: hasAccess})
+		}
+	}
+	reused, err := y.read.reusedNames(ctx, users)
+	for _, u := range users {
+		if reused[u.username] || reused[u.email] {
+			deleted = append(deleted, u.id)
+		} else if u.hasAccess {
+			suspended = append(suspended, u.id)
+		}
+	}
+	return deleted, suspended, err
+}
+
+type missingUser struct {
+	id, username, email string
+	hasAccess           bool
+}
+
+func asClusterError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &clusterError{err}
+}
+
+// reusedNames returns the usernames and email addresses of missing users that other rows of the source have now.
+func (r *reader) reusedNames(ctx context.Context, users []missingUser) (map[string]bool, error) {
+	t := r.source.tables[usersShape]
+	var names, queries []string
+	for _, u := range users {
+		names = append(names, u.username, u.email)
+	}
+	for _, field := range []string{"username", "email"} {
+		if _, mapped := t.at[field]; mapped {
+			queries = append(queries, "SELECT lower("+t.column(field)+"::text) FROM "+t.sql()+" WHERE true"+t.held())
+		}
+	}
+	reused := map[string]bool{}
+	return reused, r.steadily(ctx, func(conn *pgx.Conn) error {
+		rows, err := conn.Query(ctx, "SELECT n FROM unnest($1::text[]) n WHERE n <> '' AND lower(n) IN ("+strings.Join(queries, " UNION ALL ")+")", names)
+		if err != nil {
+			return err
+		}
+		found, err := pgx.CollectRows(rows, pgx.RowTo[string])
+		for _, name := range found {
+			reused[name] = true
+		}
+		return err
+	})
+}
+
+// suspendMissing suspends users whom admitDeletions has let pass, so the cluster's brake does not judge them again.
+func (y *syncer) suspendMissing(ctx context.Context, ids []string) error {
+	for chunk := range slices.Chunk(ids, y.o.Batch) {
+		b := &batch{request: api.ImportRequest{BlockedUsers: chunk, MostSuspended: math.MaxInt32}}
+		if _, err := y.ship(ctx, b, api.ConflictSkip, false); err != nil {
+			return err
+		}
+	}
+	if len(ids) > 0 {
+		y.o.Say("Users whose rows are missing in the source are suspended until the rows return. To delete these users, add --delete-missing.")
+	}
+	return nil
+}
