@@ -218,8 +218,8 @@ bench-release: build ## Compare this build with release BASELINE, which is built
 	rm -rf bin/last-release bin/last-release.tar
 	./bin/keystone bench limits --against bin/keystone-release --report bin/bench/release $(RELEASE_ARGS)
 
-bench-import: need-go need-postgres ## Measure the import of a CSV file, and of MIGRATION_USERS people against release 0.3.0 and COPY
-	go test -tags $(TAGS) -count=1 -run '^$$' -bench '^BenchmarkImportFile$$' -benchtime 1x ./internal/test/crash
+bench-import: need-go need-postgres ## Measure how imports scale, and the import of a CSV file and of MIGRATION_USERS people against release 0.3.0 and COPY
+	go test -tags $(TAGS) -count=1 -run '^$$' -timeout 30m -bench '^BenchmarkImport(File|Scaling)$$' -benchtime 1x ./internal/test/crash
 	MIGRATION_USERS=$(MIGRATION_USERS) go test -tags $(TAGS) -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
 
 bench-table: need-go ## Put the rows that make bench has measured into bench/README.md, docs/performance.md and the README

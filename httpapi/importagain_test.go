@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -216,4 +217,16 @@ func TestCorrectingARefusedRow(t *testing.T) {
 	if !s.isSuspended(send("dan", "expires_at", "last May")) || s.isSuspended(send("dan", "expires_at", "2099-01-01")) {
 		t.Error("without the ID column, want dan suspended until the row is valid")
 	}
+}
+
+// The search skips the branches of the index that hold only ASCII.
+func TestFileFindsALookAlikeAmongManyNames(t *testing.T) {
+	s := newStack(t)
+	var text strings.Builder
+	text.WriteString("username\nuser57\u0430\n")
+	for i := range 100 {
+		fmt.Fprintf(&text, "user%d\n", i)
+	}
+	s.upload(fileOf("first.csv", text.String()), "user +101 ~0 =0 !0")
+	s.upload(fileOf("second.csv", "username\nuser56a\nuser57b\nuser57a\n"), "user +2 ~0 =0 !1")
 }

@@ -58,12 +58,36 @@ var lettersBySkeleton = sync.OnceValue(func() map[string][]rune {
 	return all
 })
 
-// confusableUsers returns the users whose usernames can be confused with a name, but are not that name.
-func confusableUsers(r *store.Reader, name string) (found []iam.User) {
+// NameSearch looks for confusable usernames in one state. It remembers what it has read, because the names of an import share prefixes.
+type NameSearch struct {
+	state     *store.Reader
+	letters   map[[2]string][]rune // see nextLetters
+	onlyASCII map[string]bool      // see hasOnlyASCII
+}
+
+// NewNameSearch returns a search that is valid as long as r is.
+func NewNameSearch(r *store.Reader) *NameSearch {
+	return &NameSearch{state: r, letters: map[[2]string][]rune{}, onlyASCII: map[string]bool{}}
+}
+
+// hasOnlyASCII tells whether the usernames with a prefix are known to be ASCII. Reading a few in order costs less than searching them.
+func (s *NameSearch) hasOnlyASCII(prefix string) bool {
+	const few = 32
+	only, known := s.onlyASCII[prefix]
+	if !known {
+		only = s.state.FewASCIIUsernames(prefix, few)
+		s.onlyASCII[prefix] = only
+	}
+	return only
+}
+
+// confusableUsers returns the users whose usernames can be confused with a name, but are not that name. With skipASCII, it may
+// leave out names in ASCII.
+func (s *NameSearch) confusableUsers(name string, skipASCII bool) (found []iam.User) {
 	own := skeletons(name)
 	for _, target := range own {
-		walkSkeleton(r, "", target, func(u iam.User) {
-			alike := slices.ContainsFunc(skeletons(u.Username), func(s string) bool { return slices.Contains(own, s) })
+		s.walkSkeleton("", target, skipASCII, func(u iam.User) {
+			alike := slices.ContainsFunc(skeletons(u.Username), func(other string) bool { return slices.Contains(own, other) })
 			if alike && iam.Fold(u.Username) != iam.Fold(name) {
 				found = append(found, u)
 			}
@@ -73,24 +97,39 @@ func confusableUsers(r *store.Reader, name string) (found []iam.User) {
 }
 
 // walkSkeleton visits the users whose folded username begins with prefix, and goes on with letters that can have the skeleton rest.
-func walkSkeleton(r *store.Reader, prefix, rest string, visit func(iam.User)) {
+func (s *NameSearch) walkSkeleton(prefix, rest string, skipASCII bool, visit func(iam.User)) {
+	if skipASCII && s.hasOnlyASCII(prefix) {
+		return
+	}
 	if rest == "" {
-		if u, exists := r.UserByUsername(prefix); exists {
+		if u, exists := s.state.UserByUsername(prefix); exists {
 			visit(u)
 		}
 	}
 	for end := range rest + " " { // at every boundary between characters, including both ends
-		part := rest[:end]
-		letters := lettersBySkeleton()[part]
-		if self, size := utf8.DecodeRuneInString(part); end > 0 && size == end {
-			if i, listed := slices.BinarySearch(letters, self); !listed {
-				letters = slices.Insert(slices.Clone(letters), i, self)
-			}
-		}
-		for _, letter := range lettersAfter(r, prefix, letters) {
-			walkSkeleton(r, prefix+string(letter), rest[end:], visit)
+		for _, letter := range s.nextLetters(prefix, rest[:end]) {
+			s.walkSkeleton(prefix+string(letter), rest[end:], skipASCII, visit)
 		}
 	}
+}
+
+// nextLetters returns the letters that follow prefix in some username, and can have the skeleton part.
+func (s *NameSearch) nextLetters(prefix, part string) []rune {
+	letters := lettersBySkeleton()[part]
+	self, size := utf8.DecodeRuneInString(part)
+	isLetter := part != "" && size == len(part)
+	if !isLetter && len(letters) == 0 {
+		return nil
+	}
+	key := [2]string{prefix, part}
+	if used, known := s.letters[key]; known {
+		return used
+	}
+	if i, listed := slices.BinarySearch(letters, self); isLetter && !listed {
+		letters = slices.Insert(slices.Clone(letters), i, self)
+	}
+	s.letters[key] = lettersAfter(s.state, prefix, letters)
+	return s.letters[key]
 }
 
 // lettersAfter returns those of the sorted letters that follow prefix in some username.
@@ -114,21 +153,26 @@ func lettersAfter(r *store.Reader, prefix string, letters []rune) (used []rune) 
 // CheckLookAlike refuses a new name for a user that looks like the name of another one. Two names in ASCII are accepted, because Kim
 // and Kirn are real people whom administrators and directories must be able to add.
 func CheckLookAlike(r *store.Reader, name string, user iam.ID) error {
-	return checkLookAlike(r, name, func(other iam.User) bool { return other.ID != user && !isASCII(name+other.Username) })
+	return NewNameSearch(r).CheckLookAlike(name, user)
+}
+
+// CheckLookAlike is the function of that name, for one of many usernames.
+func (s *NameSearch) CheckLookAlike(name string, user iam.ID) error {
+	return s.checkLookAlike(name, isASCII(name), func(other iam.User) bool { return other.ID != user && !isASCII(name+other.Username) })
 }
 
 // CheckRegisteredLookAlike is CheckLookAlike for people who register themselves. They also can't take adrnin or j0hn.
 func CheckRegisteredLookAlike(r *store.Reader, name string) error {
-	return checkLookAlike(r, name, func(iam.User) bool { return true })
+	return NewNameSearch(r).checkLookAlike(name, false, func(iam.User) bool { return true })
 }
 
-func checkLookAlike(r *store.Reader, name string, counts func(other iam.User) bool) error {
+func (s *NameSearch) checkLookAlike(name string, skipASCII bool, counts func(other iam.User) bool) error {
 	if utf8.RuneCountInString(name) > 255 { // no username is that long, and the caller says so
 		return nil
 	}
-	alike := confusableUsers(r, name)
+	alike := s.confusableUsers(name, skipASCII)
 	for _, spelling := range lookAlikes(name) {
-		if other, known := r.UserByUsername(spelling); known {
+		if other, known := s.state.UserByUsername(spelling); known {
 			alike = append(alike, other)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
+	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -35,6 +36,7 @@ type partialBatch struct {
 	*store.Reader
 	settledRows
 	source string
+	names  *login.NameSearch
 	told   map[string]bool
 }
 
@@ -52,6 +54,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 	}
 	err := s.State.ReadLatest(ctx, func(reader *store.Reader) error {
 		p.Reader, p.sentIDs = reader, map[string]string{}
+		p.names = login.NewNameSearch(reader)
 		for _, u := range r.Users {
 			p.sentIDs[u.ID] = u.ID
 		}
@@ -161,7 +164,7 @@ func (p *partialBatch) refusesUsername(u api.ImportUser) bool {
 		return false
 	}
 	id, _ := iam.ParseID(u.ID)
-	lookAlike, unusual := accounts.ReviewImportedUsername(p.Reader, u.Username, id)
+	lookAlike, unusual := accounts.ReviewImportedUsername(p.Reader, p.names, u.Username, id)
 	note := api.ImportNote{Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "username", Reason: "does not meet the rules for new usernames, but is imported unchanged"}
 	if lookAlike {
 		p.refused++
