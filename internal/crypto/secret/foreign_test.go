@@ -42,6 +42,12 @@ var foreignHashes = []struct{ form, library, password, hash string }{
 	{"Spring sha-256", "Spring Security 7.2.0", accented, "{SHA-256}{wUFc9jU3NbvTzQQLaoKn20QyFHhEtgeM4D1drUF26eY=}6b614d60aaf0312cb5725dd710f4da5181c469c215cbe39a050a6f0e6924cefc"},
 	{"Spring sha256", "Spring Security 7.2.0", spaced, "{sha256}6f098c8a2143684a586dd52e3359a773edfe9a7ab50ea6ddb81e3065d5c6e5098e8e3d944322e10b"},
 	{"389 Directory Server pbkdf2", "Python's hashlib, in the layout of 389 Directory Server", spaced, "{PBKDF2_SHA256}AAAIAL9cnLFODKEcDfv1l00RC8kWTCCxsDmAyX410z5Sz4TNYrl7cClDo3DC/RVQvsFs6cnsMWb+mIQfDbOCIVZh4Hc9ZYEcU53nuAS6sQN+hEP6P13o+wyhuJlLjmHUO1u6qU4xLIywXNvQmGp/TeccRkMrbSdJGMzAj3kMlZjYGe+gO6Nn8Ut1zYYZuN0yr7rMzMamctJh5y4mRLwQlVef6yuU9FlAB2T45sizzZA43UyFMbnB0g1SoS+Y5ZFm2UVfmvL2PrsWVTmkjqapfPhKHi+zhozLBPcMwMszcEBEz4M/dsL4a9oD2UghkQ/gP0oiNdckkRqQN2TpgbmbZX6ujExd+/00tmPzKnYrklxIHgybgPiTCRwhhsm2wXsjVx6AvW9C4Z8ueZP+VC/i+zdapW4nyulVLHz1KRPFBXtEqSxd"},
+	{"Mattermost pbkdf2", "Python's hashlib, in the layout of Mattermost", spaced, "$pbkdf2$f=SHA256,w=1000,l=32$c2l4dGVlbiBieXRlIHNhbA$u15GGmDqFaaFCo3nwgrZXobCNtg594635u24N+YoXF8"},
+	// Other orders of the parameters, and other Base64
+	{"PHC pbkdf2-sha256", "Python's hashlib", spaced, "$pbkdf2-sha256$l=32,i=1000$c2l4dGVlbiBieXRlIHNhbA$u15GGmDqFaaFCo3nwgrZXobCNtg594635u24N+YoXF8"},
+	{"AdonisJS scrypt", "Python's hashlib", spaced, "$scrypt$p=1,n=16,r=8$c2l4dGVlbiBieXRlIHNhbA$jUPNjQS+arOl/lzSEmVuirtJ/+xCOHuja+qJjtktacbDO6SZTjdUHKYJZI0K1+8r+C+2/+sD3XXUU6H7Z1tzXg"},
+	{"argon2id", "Spring Security 7.2.0, reordered", spaced, "$argon2id$v=19$m=4096,p=1,t=3$q+17TSpI+M8avqbBeJCyGw$xnYWLitvEqsPqdMX8t/u6fR+Hvz4WgRxc8CLKoBQ4Tc"},
+	{"argon2id", "Spring Security 7.2.0, respelled", spaced, "$argon2id$v=19$p=1,t=3,m=4096$q-17TSpI-M8avqbBeJCyGw==$xnYWLitvEqsPqdMX8t_u6fR-Hvz4WgRxc8CLKoBQ4Tc="},
 	// PyPI
 	{"Werkzeug scrypt", "Werkzeug 3.1.9", spaced, "scrypt:32768:8:1$WGvZin14zaaAnaKG$01d10a30ebea452aa0a53cabced33dcae94c77348396d5df4ed3556650417e77cb742fe29e776ea3a131234545cc0245a6602d176f293deb319afea382b69d19"},
 	{"Werkzeug scrypt", "Werkzeug 3.1.9", accented, "scrypt:1024:8:1$LrFuo4wu7wqSMkA1$ab7c42a952f509ef79f762e1f1b7ba82bfcd4c87fee81d1bed9ed945a7f1822d4a73c4158c2c84f34f2d31a413a069acf84bc56376485a2bfdf42878ffda7a9e"},

@@ -36,6 +36,12 @@ func digestOf(name string) (func() hash.Hash, bool) {
 // the plus sign.
 func parsePHCPBKDF2(text string) (stored, error) {
 	parts := strings.Split(text, "$") // "", pbkdf2-sha256, iterations, salt, sum
+	if len(parts) == 5 {
+		parts[2] = inOrder(parts[2], "f=", "i=", "w=", "l=")
+		if parts[1] == "pbkdf2" && strings.HasPrefix(parts[2], "f=") {
+			return parseMattermost(parts[2], parts[3], parts[4])
+		}
+	}
 	name, hasName := strings.CutPrefix(parts[1], "pbkdf2-")
 	if parts[1] == "pbkdf2" {
 		name, hasName = "sha1", true
@@ -45,7 +51,7 @@ func parsePHCPBKDF2(text string) (stored, error) {
 		return stored{}, unknownForm()
 	}
 	form, letters := "Passlib pbkdf2-"+name, strings.NewReplacer(".", "+")
-	if strings.Contains(text, "$i=") {
+	if strings.Contains(text, "$i=") || strings.Contains(text, ",i=") {
 		form, letters = "PHC pbkdf2-"+name, strings.NewReplacer()
 	}
 	if len(parts) != 5 {
@@ -59,6 +65,23 @@ func parsePHCPBKDF2(text string) (stored, error) {
 		return stored{}, malformed(form)
 	}
 	return pbkdf2Of(form, digest, iterations, salt, sum)
+}
+
+// parseMattermost reads the parts of $pbkdf2$f=SHA256,w=iterations,l=length$salt$sum.
+func parseMattermost(parameters, saltText, sumText string) (stored, error) {
+	const form = "Mattermost pbkdf2"
+	function, numbers, _ := strings.Cut(strings.TrimPrefix(parameters, "f="), ",")
+	digest, known := digestOf(strings.ToLower(function))
+	if !known {
+		return stored{}, unknownForm()
+	}
+	values, ok := named(numbers, "w=", "l=")
+	salt, saltOK := unbase64(saltText)
+	sum, sumOK := unbase64(sumText)
+	if !ok || !saltOK || !sumOK || !sized(salt, sum) || values[1] != uint64(len(sum)) {
+		return stored{}, malformed(form)
+	}
+	return pbkdf2Of(form, digest, values[0], salt, sum)
 }
 
 // parseWerkzeugPBKDF2 reads pbkdf2:sha256:iterations$salt$sum; the salt is text, and the sum hexadecimal.

@@ -3,6 +3,7 @@ package secret
 import (
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -95,23 +96,33 @@ func parsePHC(s string) (phcHash, error) {
 	return h, nil
 }
 
-// parseArgon2 reads what parsePHC does, and the same with the parameters in the order t, m, p, which AdonisJS and Apache
-// Shiro write.
+// parseArgon2 reads what parsePHC does, and the spellings of other libraries: the parameters in any order, and Base64 with padding or
+// in the letters for URLs.
 func parseArgon2(text string) (stored, error) {
-	if parts := strings.Split(text, "$"); len(parts) == 6 && strings.HasPrefix(parts[3], "t=") {
-		if p := strings.Split(parts[3], ","); len(p) == 3 {
-			parts[3] = p[1] + "," + p[0] + "," + p[2]
-			text = strings.Join(parts, "$")
+	if parts := strings.Split(text, "$"); len(parts) == 6 {
+		parts[3] = inOrder(parts[3], "m=", "t=", "p=")
+		for i := 4; i < 6; i++ {
+			parts[i] = standardLetters.Replace(strings.TrimRight(parts[i], "="))
 		}
+		text = strings.Join(parts, "$")
 	}
 	h, err := parsePHC(text)
 	return h.stored(), err
 }
 
+// inOrder sorts the parameters of a PHC string by their names. Libraries that keep them in a map write them in any order.
+func inOrder(parameters string, names ...string) string {
+	place := func(field string) int {
+		return slices.IndexFunc(names, func(name string) bool { return strings.HasPrefix(field, name) })
+	}
+	fields := strings.Split(parameters, ",")
+	slices.SortStableFunc(fields, func(a, b string) int { return place(a) - place(b) })
+	return strings.Join(fields, ",")
+}
+
 // parseDjangoArgon2 reads the same behind Django's argon2, which stands in front of the first $.
 func parseDjangoArgon2(text string) (stored, error) {
-	h, err := parsePHC(text[len("argon2"):])
-	s := h.stored()
+	s, err := parseArgon2(text[len("argon2"):])
 	s.form = "Django " + s.form
 	return s, err
 }

@@ -26,7 +26,7 @@ const (
 // itself and calls it n; Ory Kratos does so too, and calls it ln.
 func parsePHCScrypt(text string) (stored, error) {
 	form, cost := "Passlib scrypt", "ln="
-	if strings.HasPrefix(text, "$scrypt$n=") {
+	if strings.HasPrefix(text, "$scrypt$n=") || strings.Contains(text, ",n=") {
 		form, cost = "AdonisJS scrypt", "n="
 	}
 	parts := strings.Split(text, "$") // "", scrypt, parameters, salt, sum
@@ -193,7 +193,7 @@ func scryptOf(form string, n, r, p uint64, salt, sum []byte) (stored, error) {
 
 // named reads parameters such as ln=16,r=8,p=1, each in its place.
 func named(text string, names ...string) ([]uint64, bool) {
-	fields := strings.Split(text, ",")
+	fields := strings.Split(inOrder(text, names...), ",")
 	if len(fields) != len(names) {
 		return nil, false
 	}

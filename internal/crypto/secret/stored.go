@@ -232,12 +232,14 @@ func unhex(text string) ([]byte, bool) {
 	return raw, err == nil
 }
 
+var standardLetters = strings.NewReplacer("-", "+", "_", "/")
+
 // unbase64 reads Base64 as other systems write it: with padding or without, and in the letters for URLs too.
 func unbase64(text string) ([]byte, bool) {
 	if strings.ContainsAny(text, "\r\n") { // which the decoder would pass over
 		return nil, false
 	}
-	raw, err := base64.RawStdEncoding.DecodeString(strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(text, "=")))
+	raw, err := base64.RawStdEncoding.DecodeString(standardLetters.Replace(strings.TrimRight(text, "=")))
 	return raw, err == nil
 }
 
