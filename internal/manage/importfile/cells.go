@@ -35,7 +35,7 @@ func (r *row) fill(columns []column, values []string) {
 		case c.field == fieldTOTPEnabled:
 			r.setFactorSwitch(c.header, value)
 		case c.field == fieldRoles:
-			r.roles, r.told = append(r.roles, splitList(value, c.separators)...), append(r.told, fieldRoles)
+			r.roles, r.told = append(r.roles, splitRoles(value, c.separators)...), append(r.told, fieldRoles)
 		case c.field == fieldGroups:
 			r.groups, r.told = append(r.groups, splitList(value, c.separators)...), append(r.told, fieldGroups)
 		default:
@@ -193,13 +193,21 @@ func (r *row) truth(field, value string) bool {
 const ldapTime = "20060102150405Z0700"
 
 // expiryLayouts are the dates that cannot be misread. Those without a zone are in UTC, and a day counts to its end.
-var expiryLayouts = []string{time.RFC3339, time.DateOnly, time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006/1/2", "2.1.2006", ldapTime}
+var expiryLayouts = []string{
+	time.RFC3339, time.DateOnly, time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006/1/2", "2.1.2006", ldapTime,
+	time.DateTime + "Z07", time.DateTime + "Z07:00", time.DateTime + "Z07:00:00", time.DateTime + " Z0700", time.DateTime + " Z07:00", time.DateTime + " UTC",
+	"2006-01-02T15:04:05Z07", "2006-01-02T15:04:05Z0700",
+}
 
 // numericDate matches a date in any order. In the column of dates, it shows that the cells of a row have not shifted.
 var numericDate = regexp.MustCompile(`^\d{1,4}[/.-]\d{1,2}[/.-]\d{1,4}\b`)
 
 func (r *row) setExpiry(text string) {
-	if text == "" || strings.EqualFold(text, "never") {
+	if text == "" || strings.EqualFold(text, "never") || text == "infinity" {
+		return
+	}
+	if text == "-infinity" {
+		r.expireAt(time.Unix(1, 0))
 		return
 	}
 	for _, layout := range expiryLayouts {

@@ -234,6 +234,9 @@ func unescape(values []string, columns []column) {
 	everywhere := false
 	for i, c := range columns {
 		values[i] = clean(values[i])
+		if values[i] == `\N` { // a null of PostgreSQL's COPY
+			values[i] = ""
+		}
 		everywhere = everywhere || (c.field == fieldUsername || c.field == fieldEmail) && strings.HasPrefix(values[i], "'")
 	}
 	for i, v := range values {

@@ -10,6 +10,9 @@ const listSeparators = ";|\n"
 
 // splitList splits a cell at the separators of its file. A distinguished name stays whole, although it has commas.
 func splitList(cell, separators string) (names []string) {
+	if elements, isArray := splitArray(cell); isArray {
+		return elements
+	}
 	if separators == "," && dnStart.MatchString(cell) {
 		lines := nextDN.ReplaceAllString(cell, "$1\n$2")
 		if first, _, _ := strings.Cut(lines, "\n"); isDN(first) {

@@ -1,0 +1,49 @@
+package importfile
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+)
+
+const arrayElement = `"(?:[^"\\]|\\.)*"|[^{}",\\]+`
+
+var (
+	arrayElements = regexp.MustCompile(`(?s)` + arrayElement)
+	// postgresArray matches an array of one dimension, as in {one,"two, three"}.
+	postgresArray = regexp.MustCompile(`(?s)^\{(?:(?:` + arrayElement + `)(?:,(?:` + arrayElement + `))*)?\}$`)
+	arrayEscape   = regexp.MustCompile(`(?s)\\(.)`)
+)
+
+// splitArray reads a cell as psql writes a column of the type text[] or json.
+func splitArray(cell string) (names []string, isArray bool) {
+	switch {
+	case postgresArray.MatchString(cell):
+		for _, element := range arrayElements.FindAllString(cell, -1) {
+			if element[0] == '"' {
+				names = append(names, arrayEscape.ReplaceAllString(element[1:len(element)-1], "$1"))
+			} else if element != "NULL" {
+				names = append(names, element)
+			}
+		}
+	case !strings.HasPrefix(cell, "[") || json.Unmarshal([]byte(cell), &names) != nil:
+		return nil, false
+	}
+	for i := range names {
+		names[i] = clean(names[i])
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" }), true
+}
+
+// identifierList matches names such as "system_user system_admin". Whoever joins words with underscores uses spaces between names.
+var identifierList = regexp.MustCompile(`^\w+[_:][\w:]+( +\w+[_:][\w:]+)+$`)
+
+// splitRoles is splitList for roles, whose names have no spaces.
+func splitRoles(cell, separators string) []string {
+	if identifierList.MatchString(cell) {
+		return strings.Fields(cell)
+	}
+	return splitList(cell, separators)
+}
