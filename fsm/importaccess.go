@@ -27,9 +27,8 @@ func (b *importing) sameAccess(row ImportedUser, rec iam.Imported) bool {
 	if rec.Suspended != row.Suspended || (b.m.Has(ruleFactorOwnersAreRecorded) && rec.LeftFactor != row.LeavesFactor) {
 		return false
 	}
-	role := b.roleForImported()
 	return rec.LockedUntil == row.User.LockedUntil && rec.NoPassword == row.hasNoPassword() && rec.AwaitsFactor == row.User.AwaitsFactor &&
-		!rec.Unreadable && !b.offboards(row) && (role.IsZero() || role == rec.DefaultRole)
+		!rec.Unreadable && !b.offboards(row) && !b.owesDefaultRole(rec)
 }
 
 func (b *importing) offboards(row ImportedUser) bool {
@@ -66,26 +65,8 @@ func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, p 
 		rec.LeftFactor = row.LeavesFactor
 	}
 	rec.NoPassword, rec.AwaitsFactor = row.hasNoPassword(), row.User.AwaitsFactor
-	if role := b.roleForImported(); !role.IsZero() && (role != rec.DefaultRole || p.changed(rec.Marks, userRoles)) {
-		subject := access.Resolve(&b.tx.Reader, *u)
-		if !subject.Holds(iam.ScopeReadProfile) || !subject.Holds(iam.ScopeWriteProfile) {
-			u.Roles = distinct(append(slices.Clone(u.Roles), role))
-		}
-		rec.DefaultRole = role
-	}
+	b.giveDefaultRole(u, p.changed(rec.Marks, userRoles), rec)
 	rec.Unreadable = rec.Unreadable && b.takesRest && row.User.Active
-}
-
-// roleForImported returns the default role if imports give it to users, and otherwise zero.
-func (b *importing) roleForImported() iam.ID {
-	if b.givenRole == nil {
-		var role iam.Role
-		if settings, _ := b.tx.Settings(); settings.ImportDefaultRole {
-			role, _ = b.tx.RoleByName(settings.DefaultRole)
-		}
-		b.givenRole = &role.ID
-	}
-	return *b.givenRole
 }
 
 // followLock sets, changes or lifts the lock if the source has done so.

@@ -246,8 +246,8 @@ type importing struct {
 	out   ImportOutcome
 	// takesRest is set during takeRestOfRow.
 	takesRest bool
-	// givenRole caches roleForImported.
-	givenRole *iam.ID
+	// givenRoles caches rolesForImported.
+	givenRoles *givenRoles
 	// pending are notes about the current row, whose outcome is not known yet.
 	pending []ImportNote
 	// roles and scopes cache ids by name. The zero id means not found.

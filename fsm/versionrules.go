@@ -63,6 +63,9 @@ const ruleRefusedRowsOnlyNarrow versionRule = 7
 // ruleReplacedHashesEnd: an imported password or secret stops working when its source has a hash that Keystone can't check.
 const ruleReplacedHashesEnd versionRule = 7
 
+// ruleSourceRoleIsNoDefault: if the default role was imported, imported users get iam.RoleOwnProfile in its place.
+const ruleSourceRoleIsNoDefault versionRule = 7
+
 // ruleFirstManagersAreMarked: the first import of a group records its managers and protection, so that the second can remove them.
 const ruleFirstManagersAreMarked versionRule = 7
 

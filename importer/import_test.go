@@ -21,6 +21,7 @@ import (
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/importer/fill"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/store"
@@ -37,6 +38,9 @@ func options(t *testing.T, nodes ...*testcluster.Node) importer.Options {
 	}
 	return o
 }
+
+// withoutDefaultRole states the setting as false, so that users have exactly the roles of the source.
+func withoutDefaultRole(c *node.Config) { c.Stated = append(c.Stated, "KEYSTONE_IMPORT_DEFAULT_ROLE") }
 
 func open(t *testing.T, database string) *importer.Source {
 	t.Helper()
@@ -140,7 +144,7 @@ func TestImportSurvives(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := testcluster.Start(t, 3)
+	c := testcluster.StartWith(t, 3, withoutDefaultRole)
 
 	var notes []api.ImportNote
 	o := options(t, c.Nodes...)

@@ -18,7 +18,7 @@ import (
 func TestInvalidRowTakesAccessAway(t *testing.T) {
 	for _, method := range []string{"import", importer.SyncPolling, importer.SyncLogical} {
 		t.Run(method, func(t *testing.T) {
-			database, c := testpostgres.Database(t), testcluster.Start(t, 1)
+			database, c := testpostgres.Database(t), testcluster.StartWith(t, 1, withoutDefaultRole)
 			execute(t, database, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, is_active bool, locked_until timestamptz);
 				CREATE TABLE roles (id int PRIMARY KEY, name text); CREATE TABLE user_roles (user_id int, role_id int, PRIMARY KEY (user_id, role_id));
 				INSERT INTO users (id) VALUES (1); INSERT INTO roles VALUES (1, 'clerk'), (2, 'boss'); INSERT INTO user_roles VALUES (1, 1)`)

@@ -13,8 +13,8 @@ func TestImportPlanFitsTheTerminal(t *testing.T) {
 	shown := atTerminal(t, "import", "--dry-run", "--data", testcluster.Start(t, 1).Nodes[0].Dir)
 	t.Log(shown)
 	shown = shown[strings.LastIndex(shown, "\033[K")+len("\033[K"):] // the line of progress is erased
-	if !strings.HasPrefix(shown, "Ready to import") || !strings.Contains(shown, "KEYSTONE_IMPORT_DEFAULT_ROLE") {
-		t.Error("the verdict, or the note about the user without a role, is missing")
+	if !strings.HasPrefix(shown, "Can sign in: ") || !strings.Contains(shown, "Ready to import") {
+		t.Error("the outcome or the verdict is missing")
 	}
 	for line := range strings.SplitSeq(shown, "\n") {
 		if utf8.RuneCountInString(line) > 80 {

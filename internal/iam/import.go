@@ -137,6 +137,9 @@ type LegacySession struct {
 	Index     uint64 `cbor:"8,keyasint,omitempty"` // of the log entry that brought it; 0: it came by an older Keystone
 }
 
+// RoleOwnProfile opens only a user's own profile.
+const RoleOwnProfile = "own-profile"
+
 // MaxExternalID bounds the key and the name that a row has at its source, in characters.
 const MaxExternalID = 255
 

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -331,6 +332,8 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 		Every: jobsEvery, Now: n.cluster.Now, Log: c.Logger, AgreedVersion: n.cluster.AgreedVersion,
 		AuditSigner: n.secrets.audit,
 		RSAKeys:     c.RSAKeys,
+
+		ImportDefaultRole: !slices.Contains(c.Stated, "KEYSTONE_IMPORT_DEFAULT_ROLE"),
 	}
 	n.cluster.Lead(duties.Run)
 	way := c.Outbound

@@ -24,6 +24,8 @@ type Jobs struct {
 	Sealer   *secret.Sealer
 	RSAKeys  secret.RSASource
 	Settings iam.Settings // the configuration of this node, with which a new cluster begins
+	// ImportDefaultRole turns that setting on in a new cluster. Its default stays off for the clusters of earlier releases.
+	ImportDefaultRole bool
 	// AuditSigner signs the audit log. Nil: it is neither signed nor shortened.
 	AuditSigner *secret.AuditSigner
 	// SharedSecret signs in the compatible mode HS256. It is kept sealed in the state, so that only
@@ -119,6 +121,15 @@ func (s *Jobs) settle(ctx context.Context) error {
 	}
 	if heldBack := meta.Needs > 1 && meta.Needs < 5; heldBack { // otherwise this default would keep all settings from being shared
 		settings.Passwords.PassphraseLength = 0
+	}
+	if heldBack := meta.Needs > 1 && meta.Needs < fsm.Version(); s.ImportDefaultRole && !heldBack {
+		if err := s.Store.View(func(r *store.Reader) error {
+			stored, _ := r.Settings()
+			settings.ImportDefaultRole = settings.ImportDefaultRole || stored.Registration != "" // see Settings.Initial
+			return nil
+		}); err != nil {
+			return err
+		}
 	}
 	err = s.propose(ctx, &fsm.ChangeSettings{Settings: settings})
 	switch iam.CodeOf(err) {

@@ -77,7 +77,7 @@ var table = append([]Setting{
 	},
 	{
 		Name: "KEYSTONE_IMPORT_DEFAULT_ROLE", Default: "false", Want: "true or false",
-		Doc: "whether imports from a database give DEFAULT_USER_ROLE to users whose own roles don't let them read and change their profile",
+		Doc: "whether imports from a database give DEFAULT_USER_ROLE to users whose own roles don't let them read and change their profile. A new cluster starts with true, unless you set it",
 		set: func(s *iam.Settings, v string) (err error) {
 			s.ImportDefaultRole, err = strconv.ParseBool(strings.ToLower(v))
 			return err

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
 )
 
@@ -24,7 +25,7 @@ const (
 
 // ProfileRole opens only a user's own profile, for which the old service needed no role. The role "user" would not do, because the old
 // database may give it scopes of applications.
-const ProfileRole = "own-profile"
+const ProfileRole = iam.RoleOwnProfile
 
 const largestFile = 256 << 10
 
