@@ -27,6 +27,8 @@ type ImportRequest struct {
 	// Whether to ignore the rate limit fields of the imported clients. Existing clients then keep their limits, and new clients get no
 	// limits of their own.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
+	// Set to true to get the field `sign_ins` in the response.
+	CountSignIns bool `json:"count_sign_ins,omitempty"`
 	// Set this field if you import only some of the users or only some of their fields, for example from a CSV file.
 	Partial *ImportPartial `json:"partial,omitempty"`
 
@@ -226,6 +228,9 @@ type ImportResponse struct {
 	Deleted   int    `json:"deleted"`
 	Refused   int    `json:"refused"`
 	RefusalEffects
+	// How many of the batch's users can sign in after it ("admitted"), and how many can't for each reason, such as "user_disabled" or
+	// "no_first_factor". Present if the request has `count_sign_ins`.
+	SignIns map[string]int `json:"sign_ins,omitzero"`
 	// One note for each row that Keystone refused, or had to adjust during the import.
 	Notes []ImportNote `json:"notes,omitempty"`
 }

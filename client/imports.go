@@ -19,6 +19,7 @@ func (c *Client) Import(ctx context.Context, r api.ImportRequest) (out api.Impor
 	err = c.call(ctx, http.MethodPost, base+"/admin/import", r, &out)
 	if lacksDoubts(err) || lacksRefusedRows(err) { // an older node disables those whom it can't suspend
 		r.KeepFactorOwners = false
+		r.CountSignIns = false
 		r.Users, r.RefusedUsers = withoutDoubts(r.Users), withoutDoubts(r.RefusedUsers)
 		err = c.call(ctx, http.MethodPost, base+"/admin/import", r, &out)
 	}
@@ -37,7 +38,7 @@ func lacksDoubts(err error) bool {
 		return false
 	}
 	path := refusal.Details[0].Field
-	return slices.Contains([]string{"keep_factor_owners", "unreadable_fields", "suspended"}, path[strings.LastIndexByte(path, '.')+1:])
+	return slices.Contains([]string{"keep_factor_owners", "count_sign_ins", "unreadable_fields", "suspended"}, path[strings.LastIndexByte(path, '.')+1:])
 }
 
 func withoutDoubts(users []api.ImportUser) []api.ImportUser {
@@ -59,6 +60,12 @@ func lacksRefusedRows(err error) bool {
 // ImportState returns the progress of the named import, or an *Error with status 404 if it has not started.
 func (c *Client) ImportState(ctx context.Context, source string) (out api.ImportState, err error) {
 	err = c.call(ctx, http.MethodGet, importPath(source), nil, &out)
+	return out, err
+}
+
+// Imports returns the first 100 imports, sorted by name.
+func (c *Client) Imports(ctx context.Context) (out api.Imports, err error) {
+	err = c.call(ctx, http.MethodGet, base+"/admin/imports", nil, &out)
 	return out, err
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -45,6 +46,8 @@ type ImportBatch struct {
 	MostSuspended int `cbor:"-"`
 	// ExpectedSuspensions tells ApplyBrake how many users the whole run would suspend.
 	ExpectedSuspensions int `cbor:"-"`
+	// CountSignIns asks the proposer for ImportOutcome.Obstacles.
+	CountSignIns bool `cbor:"-"`
 	// Rehearsal marks a dry run, which skips the cursor check.
 	Rehearsal bool `cbor:"-"`
 }
@@ -120,6 +123,9 @@ type ImportOutcome struct {
 	Restricted int `cbor:"1270,keyasint,omitempty"`
 	Suspended  int `cbor:"1271,keyasint,omitempty"`
 	AtBrake    int `cbor:"1272,keyasint,omitempty"`
+
+	// Obstacles are the batch's SignInObstacles, if it has CountSignIns.
+	Obstacles map[iam.ID]access.Decision `cbor:"-"`
 }
 
 // ImportNote explains why a row was refused, or how it was altered.
@@ -192,6 +198,9 @@ func DryRun(s *store.Store, now iam.Time, c *ImportBatch) (out ImportOutcome, er
 		value, err := tried.apply(tx, Meta{Index: tx.Meta.Index + 1, At: max(now, tx.Meta.Time), Version: max(1, tx.Meta.Needs)})
 		if err == nil {
 			out = value.(ImportOutcome)
+		}
+		if c.CountSignIns {
+			out.Obstacles = c.SignInObstacles(&tx.Reader, now)
 		}
 		return err
 	})

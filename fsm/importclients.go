@@ -324,12 +324,14 @@ func (b *importing) clientIDTaken(c iam.Client) bool {
 func (b *importing) otherClientID(c iam.Client) string {
 	name := c.ClientID
 	for _, end := range suffixes(c.ID) {
-		if c.ClientID = name[:min(len(name), 255-1-len(end))] + "-" + end; !b.clientIDTaken(c) {
+		if c.ClientID = clientIDWith(name, end); !b.clientIDTaken(c) {
 			return c.ClientID
 		}
 	}
 	return ""
 }
+
+func clientIDWith(name, end string) string { return name[:min(len(name), 255-1-len(end))] + "-" + end }
 
 // mergedClient is as merged, for clients.
 func (b *importing) mergedClient(row ImportedClient, old iam.Client, exists bool, p *columnGroups, rec iam.Imported) iam.Client {

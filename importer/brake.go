@@ -17,7 +17,7 @@ type runBrake struct {
 
 // announceSuspensions sets the request's ExpectedSuspensions.
 func (s *sender) announceSuspensions(ctx context.Context, r *api.ImportRequest) error {
-	if s.brake.source == nil || r.MostSuspended > s.o.MostSuspended { // see suspendMissing
+	if s.brake.source == nil || r.MostSuspended > s.o.MostSuspended { // see syncer.suspendMissing
 		return nil
 	}
 	if s.brake.expected == 0 {
@@ -28,6 +28,9 @@ func (s *sender) announceSuspensions(ctx context.Context, r *api.ImportRequest) 
 		inSource, err := s.countSuspensions(ctx)
 		if err != nil {
 			return err
+		}
+		if s.o.SuspendMissing {
+			inSource += s.report.MissingUsers
 		}
 		s.brake.expected = max(inBatch, inSource)
 	}

@@ -16,6 +16,7 @@ func ImportFile(ctx context.Context, file *importfile.File, o Options, note func
 		o.Say = func(string) {}
 	}
 	run := importfile.Run{OnConflict: o.OnConflict, Batch: o.Batch, DryRun: o.DryRun, Restart: o.Restart, MostSuspended: o.MostSuspended, Note: note}
+	run.CountSignIns = o.FileOutcome != nil
 	if o.Progress != nil {
 		p := pace{began: time.Now(), total: int64(file.Rows())}
 		run.Progress = func(kind string, done int) {
@@ -45,5 +46,9 @@ func (s fileSender) Forget(ctx context.Context, source string) error {
 
 func (s fileSender) Import(ctx context.Context, r api.ImportRequest) (api.ImportResponse, error) {
 	s.state.Cursor, s.o.OnConflict, s.o.DryRun = r.After, r.OnConflict, r.DryRun
-	return s.send(ctx, r)
+	answer, err := s.send(ctx, r)
+	if err == nil && r.CountSignIns {
+		s.o.FileOutcome.addBatch(len(r.Users)+r.Partial.Refused, r.Users, answer)
+	}
+	return answer, err
 }

@@ -29,6 +29,10 @@ type Options struct {
 	Patience   time.Duration    // how long the source or all nodes may be away
 	// MostSuspended is how many users may be suspended for unreadable rows; 0 = a share of the imported users.
 	MostSuspended int
+	// SuspendMissing makes an import suspend the users of earlier runs whose rows are gone. Otherwise it only counts them.
+	SuspendMissing bool
+	// FileOutcome, if not nil, is filled by ImportFile. For a database, see Report.Outcome.
+	FileOutcome *Outcome
 
 	Progress func(Progress)             // called after each batch
 	Note     func(api.ImportNote) error // called with each note about a row
@@ -69,7 +73,11 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	send.chooseFactorRule(s)
 	send.source = s
 	read := &reader{source: s, sessions: o.Sessions, dryRun: o.DryRun, divisible: o.OnConflict != api.ConflictFail, rows: o.Batch, patience: o.Patience, say: o.Say}
+	report.Outcome.StayedBehind = s.stayedBehind()
 	passed, err := read.passed(ctx, from)
+	if err == nil {
+		err = send.findMissing(ctx, read)
+	}
 	if err != nil {
 		read.disconnect(ctx)
 		return report, stopped(ctx, err)
@@ -87,7 +95,12 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 		return read.run(groupCtx, from, batches)
 	})
 	group.Go(func() error {
-		return send.all(groupCtx, batches, func() error { return send.deleteGoneGroups(groupCtx, s) })
+		return send.all(groupCtx, batches, func() error {
+			if err := send.suspendMissing(groupCtx); err != nil {
+				return err
+			}
+			return send.deleteGoneGroups(groupCtx, s)
+		})
 	})
 	if err = group.Wait(); err == nil {
 		err = send.importCommandLineBan(ctx, s)
@@ -118,6 +131,8 @@ type sender struct {
 	report *Report
 	pace   pace
 	brake  runBrake
+	// missing are the users to suspend at the end; see findMissing.
+	missing []string
 
 	source *Source // nil for a file
 
@@ -189,10 +204,16 @@ func (s *sender) one(ctx context.Context, b *batch) error {
 	tried := !s.o.DryRun || b.rows > 0 && b.kind != tokensShape.kind
 	if b.request.Cursor != "" && tried {
 		var err error
+		b.request.CountSignIns = b.kind == usersShape.kind
 		if answer, err = s.send(ctx, b.request); err != nil {
 			return err
 		}
 	}
+	return s.record(b, answer)
+}
+
+// record enters a batch in the report.
+func (s *sender) record(b *batch, answer api.ImportResponse) error {
 	if b.kind != "" {
 		s.report.add(b, answer)
 	}
@@ -218,7 +239,7 @@ func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	r.MostSuspended = max(r.MostSuspended, s.o.MostSuspended)
 	r.KeepFactorOwners = s.keepFactorOwners && len(r.Users) > 0
 	r.StrictFactors = s.strictFactors
-	if r.Cursor == r.After && !r.DryRun {
+	if r.Cursor == r.After && !r.DryRun && len(r.BlockedUsers) == 0 {
 		return answer, nil // nothing but rows that cannot be represented, before the first id that can
 	}
 	notes, err := s.keepOwnScopes(ctx, r.Roles)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -61,12 +62,11 @@ func (v *verifier) memberships(f *findings, s *api.ImportUser, here *iam.User) {
 	backed := v.now.withBackedMemberships(here)
 	sameGroups := func(u *iam.User) bool { return sameFoldedNames(s.Groups, sortedNames(u.Groups, v.now.groupName)) }
 	roles := s.Roles
-	if record, _ := v.now.Imported(iam.ImportUser, here.ID); here.Has(record.DefaultRole) {
+	if record, _ := v.now.Imported(iam.ImportUser, here.ID); here.Has(record.DefaultRole) && (!v.sourceRoles[record.DefaultRole] || fsm.HadRoles(record, s.Roles)) {
 		roles = append(slices.Clone(roles), v.names[record.DefaultRole])
 	}
 	f.differ("roles", !v.sameNames(roles, here.Roles) && !v.sameNames(roles, backed.Roles))
 	f.differ("groups", (s.Groups != nil || v.detailed) && !sameGroups(here) && !sameGroups(backed))
-	f.differ("expires_at", v.hasExpiry && !v.detailed && s.ExpiresAt.IsZero() && here.ExpiresAt != 0)
 	if record, _ := v.now.Imported(iam.ImportUser, here.ID); !v.detailed && s.Memberships == nil && len(record.Memberships) == 0 {
 		return
 	}

@@ -1,8 +1,10 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -149,6 +151,62 @@ func (y *syncer) suspendMissing(ctx context.Context, ids []string) error {
 	}
 	if len(ids) > 0 {
 		y.o.Say("Users whose rows are missing in the source are suspended until the rows return. To delete these users, add --delete-missing.")
+	}
+	return nil
+}
+
+// importedUsers returns the IDs of up to most users whom an import has brought.
+func (s *sender) importedUsers(ctx context.Context, name string, most int) (ids []string, err error) {
+	for after := ""; ; {
+		page, err := s.importedRows(ctx, name, usersShape.kind, after)
+		ids = append(ids, page.IDs...)
+		if err != nil || page.Next == "" || len(ids) >= most {
+			return ids[:min(len(ids), most)], err
+		}
+		after = page.Next
+	}
+}
+
+// findMissing counts, before an import, the users who have access and whose rows are gone.
+func (s *sender) findMissing(ctx context.Context, read *reader) error {
+	ids, err := s.importedUsers(ctx, s.o.Name, math.MaxInt)
+	if err != nil {
+		return err
+	}
+	missing, err := read.withoutRow(ctx, ids)
+	if err != nil || len(missing) == 0 {
+		return err
+	}
+	if can, err := s.canSuspend(ctx); err != nil || !can {
+		s.o.Say("Some users of an earlier run are missing in the source, and keep their access. To delete them, run keystone import sync --until-idle.")
+		return err
+	}
+	s.missing = slices.Sorted(maps.Keys(missing))
+	for chunk := range slices.Chunk(s.missing, s.o.Batch) {
+		n, err := s.wouldSuspend(ctx, &api.ImportRequest{BlockedUsers: chunk})
+		if err != nil {
+			return err
+		}
+		s.report.MissingUsers += n
+	}
+	return nil
+}
+
+// suspendMissing sends the result of findMissing, without moving the cursor.
+func (s *sender) suspendMissing(ctx context.Context) error {
+	if !s.o.SuspendMissing {
+		return nil
+	}
+	cursor := cmp.Or(s.state.Cursor, position{table: usersShape.name}.String())
+	for chunk := range slices.Chunk(s.missing, s.o.Batch) {
+		b := &batch{kind: usersShape.kind, request: api.ImportRequest{Cursor: cursor, BlockedUsers: chunk}}
+		answer, err := s.send(ctx, b.request)
+		if err == nil {
+			err = s.record(b, answer)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

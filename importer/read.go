@@ -174,7 +174,7 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 
 func (r *reader) batch(t *table) *batch {
 	b := &batch{kind: t.tableSpec.kind}
-	if r.keyed {
+	if r.keyed || t.tableSpec != usersShape { // a user's key is in ExternalID
 		b.keys = map[string]rowKey{}
 	}
 	return b

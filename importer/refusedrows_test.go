@@ -82,6 +82,13 @@ func TestVerifyReportsTheNamesThatAnImportChose(t *testing.T) {
 	if want := []string{"username", "email", "is_verified", "client_id"}; !slices.Equal(got, want) {
 		t.Errorf("the fields %v differ, want %v", got, want)
 	}
+	if v := compare(t, database, c.Nodes[0], importer.VerifyOptions{Renamed: true}); !v.Same {
+		t.Errorf("although renaming is accepted: %+v", v.Differences)
+	}
+	execute(t, database, "UPDATE users SET username = 'Anna' WHERE id = 2")
+	if v := compare(t, database, c.Nodes[0], importer.VerifyOptions{Renamed: true}); v.Same || v.Differences[0].Key != "2" {
+		t.Errorf("after a change of the name: %+v", v.Differences)
+	}
 }
 
 func TestPollingEndsDespiteARefusedRow(t *testing.T) {

@@ -26,6 +26,10 @@ type Report struct {
 	Seconds      float64          `json:"seconds"`
 	// WithoutRole counts the users of this run who have no role and no group at the source.
 	WithoutRole int `json:"users_without_role,omitempty"`
+	// Outcome is about the users of this run.
+	Outcome Outcome `json:"outcome"`
+	// MissingUsers counts the users of earlier runs who have no row any more, and had access until this run; see Options.SuspendMissing.
+	MissingUsers int `json:"missing_users,omitempty"`
 }
 
 // Counts are the rows of one kind.
@@ -90,6 +94,9 @@ func (r *Report) add(b *batch, answer api.ImportResponse) {
 	c.Unchanged += max(0, answer.Unchanged-(deleted-answer.Deleted))
 	c.RefusalEffects = c.Plus(answer.RefusalEffects)
 	c.Refused += answer.Refused + b.refused
+	if b.kind == usersShape.kind {
+		r.Outcome.addBatch(b.rows-b.gone, b.request.Users, answer)
+	}
 	for i := range b.request.Users {
 		if u := &b.request.Users[i]; u.Active && !u.Superuser && len(u.Roles)+len(u.Groups) == 0 {
 			r.WithoutRole++
@@ -107,9 +114,9 @@ func (b *batch) undeleted(answer api.ImportResponse) (n int) {
 	return n
 }
 
-// byKey names the users in the cluster's notes by their keys at the source, as the notes of the import itself do.
+// byKey names the rows in the cluster's notes by their keys at the source, as the notes of the import itself do.
 func (b *batch) byKey(notes []api.ImportNote) []api.ImportNote {
-	if len(notes) == 0 || b.request.Users == nil {
+	if len(notes) == 0 {
 		return notes
 	}
 	keys := make(map[string]string, len(b.request.Users))
@@ -122,6 +129,8 @@ func (b *batch) byKey(notes []api.ImportNote) []api.ImportNote {
 	for i, n := range named {
 		if key, ok := keys[n.ID]; ok && n.Kind == usersShape.kind {
 			named[i].ID = key
+		} else if key, ok := b.keys[n.Kind+" "+n.ID]; ok {
+			named[i].ID = key.id
 		}
 	}
 	return named

@@ -198,14 +198,16 @@ func (y *syncer) gone(ctx context.Context) error {
 
 // brought asks the cluster for the ids of rows that came from the source.
 func (y *syncer) brought(ctx context.Context, kind, after string) (page api.ImportedRows, err error) {
-	err = y.send.steadily(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		page, err = c.ImportedRows(ctx, y.o.Name, kind, after)
+	page, err = y.send.importedRows(ctx, y.o.Name, kind, after)
+	return page, asClusterError(err)
+}
+
+func (s *sender) importedRows(ctx context.Context, name, kind, after string) (page api.ImportedRows, err error) {
+	err = s.steadily(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		page, err = c.ImportedRows(ctx, name, kind, after)
 		return err
 	})
-	if err != nil {
-		err = &clusterError{y.send.refusal(err)}
-	}
-	return page, err
+	return page, s.refusal(err)
 }
 
 // there tells which of the cluster's IDs still exist in the source. If the ID column is not a uuid, it reads all keys once

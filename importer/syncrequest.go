@@ -143,7 +143,8 @@ func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold boo
 	}
 	later := 0 // rows that were refused for now
 	defer func() { y.status.set(func(s *SyncStatus) { s.Refused -= int64(later) }) }()
-	for _, n := range answer.Notes {
+	named := b.byKey(answer.Notes)
+	for i, n := range answer.Notes {
 		if y.held != nil && slices.Contains(b.request.Deleted, api.ImportDeleted{Kind: n.Kind, ID: n.ID}) && n.Outcome == api.ImportRefused && mayBeHeld(n.Kind) {
 			delete(news, seenKey{n.Kind, n.ID}) // it is sent again
 			y.held[api.ImportDeleted{Kind: n.Kind, ID: n.ID}] = true
@@ -161,7 +162,7 @@ func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold boo
 				continue // already reported, or will be after the retry
 			}
 		}
-		if err := y.note(n); err != nil {
+		if err := y.note(named[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -14,11 +14,13 @@ import (
 
 // VerifyOptions says how two sides are compared.
 type VerifyOptions struct {
-	// Name is the import's name, used to derive IDs for keys that are not UUIDs; "" = [Source.Name].
+	// Name is the import's name, used to derive IDs for keys that are not UUIDs; "" = as [Source.RecognizeName] finds it.
 	Name string
 	// Strict also counts changes from normal use of the cluster as differences: rows that were not imported, and newer
 	// sign-ins, passwords and counters.
 	Strict bool
+	// Renamed accepts the names that an import has chosen because of a conflict.
+	Renamed bool
 	// Most is how many differences are listed; all are counted.
 	Most int
 	// Progress is told how many rows of a kind were compared so far. It may be nil.
@@ -34,6 +36,10 @@ type Verification struct {
 	More        int64          `json:"more"`        // how many are not listed
 	// MissingUsers counts the users who are gone from the source, and suspended or disabled in the cluster. They are no differences.
 	MissingUsers int64 `json:"missing_users,omitempty"`
+
+	Outcome Outcome `json:"outcome"`
+	// NotCompared is what Same says nothing about, in addition to Outcome.StayedBehind.
+	NotCompared []string `json:"not_compared,omitempty"`
 }
 
 // VerifiedKind counts the rows of one kind.
@@ -67,6 +73,7 @@ type Difference struct {
 	What   string   `json:"what"`
 	Fields []string `json:"fields,omitempty"` // which are different
 	Reason string   `json:"reason,omitempty"` // why it cannot be imported
+	Key    string   `json:"key,omitempty"`    // what the source calls the row, if that is not ID
 }
 
 // findings is the result of comparing two rows.
@@ -83,20 +90,24 @@ func (f *findings) differ(field string, differs bool) {
 
 // verifier holds the state of one comparison.
 type verifier struct {
-	hasExpiry bool // the source says when accounts end
-
 	o      VerifyOptions
 	now    *side
 	report *Verification
 	kind   *VerifiedKind
 	names  map[iam.ID]string // of roles and scopes
 
-	derived bool // ids are made of the name of the import
+	// sourceRoles are the roles that the source has too. If one is the default role, its removal at the source must still show.
+	sourceRoles map[iam.ID]bool
+	// otherImports tells by the name of an import whether its rows are from another source.
+	otherImports func(name string) bool
+	key          string         // of the current row; see Difference.Key
+	uncompared   map[string]int // counts for Verification.NotCompared
 
 	exported, detailed bool // see Source
 }
 
 func (v *verifier) begin(kind string) {
+	v.key = ""
 	v.report.Kinds = append(v.report.Kinds, VerifiedKind{Kind: kind})
 	v.kind = &v.report.Kinds[len(v.report.Kinds)-1]
 }
@@ -117,7 +128,11 @@ func (v *verifier) add(id, what, reason string, fields ...string) {
 		v.report.More++
 		return
 	}
-	v.report.Differences = append(v.report.Differences, Difference{Kind: v.kind.Kind, ID: id, What: what, Fields: fields, Reason: reason})
+	d := Difference{Kind: v.kind.Kind, ID: id, What: what, Fields: fields, Reason: reason}
+	if v.key != id {
+		d.Key = v.key
+	}
+	v.report.Differences = append(v.report.Differences, d)
 }
 
 // compared counts a row that is on both sides.
@@ -141,17 +156,21 @@ func (v *verifier) compared(id string, f findings) {
 func (v *verifier) here(kind iam.ImportKind, id iam.ID) {
 	v.kind.Cluster++
 	record, brought := v.now.Imported(kind, id)
-	if brought && v.derived { // several such sources may have come, each under its own name
-		brought = record.Source == v.o.Name
+	if brought && v.otherImports(record.Source) && !v.o.Strict {
+		brought = false
+		v.uncompared[kind.String()+"s of the import "+record.Source]++
 	}
+	u, _ := v.now.User(id)
 	if brought && kind == iam.ImportUser && !v.o.Strict && !v.exported {
-		if u, _ := v.now.User(id); !u.Active || u.SuspendedBy(iam.DoubtOfImport) {
+		if !u.Active || u.SuspendedBy(iam.DoubtOfImport) {
 			v.report.MissingUsers++
 			return
 		}
 	}
 	if brought || v.o.Strict {
+		v.key = cmp.Or(v.names[id], u.ExternalID)
 		v.add(id.String(), OnlyInCluster, "")
+		v.key = ""
 		return
 	}
 	v.kind.Own++
@@ -167,19 +186,28 @@ func (v *verifier) tell() {
 // ids at the same time, so that it needs little memory for any number of rows.
 func Verify(ctx context.Context, source *Source, snapshot *Snapshot, o VerifyOptions) (*Verification, error) {
 	report := &Verification{Same: true, Differences: []Difference{}}
-	if o.Name == "" {
-		o.Name = source.Name()
-	}
-	source.named(o.Name)
 	r := &reader{source: source, rows: pageSize, patience: verifyPatience, say: func(string) {}}
 	defer r.disconnect(ctx)
-	err := snapshot.view(func(now *side) error {
+	err := snapshot.view(func(now *side) (err error) {
+		samples := now.sampleImports()
+		if o.Name == "" {
+			if o.Name, err = source.chooseName(ctx, samples); err != nil {
+				return err
+			}
+		}
+		source.named(o.Name)
 		report.Index = now.index
 		state, _ := now.Import(o.Name)
 		source.recallFactorRule(state.StrictFactors)
-		v := &verifier{o: o, now: now, report: report, names: map[iam.ID]string{}, derived: source.identity != "", exported: source.exported, detailed: source.detailed}
-		v.hasExpiry = len(source.expiryQueries) > 0
-		return v.run(ctx, r)
+		v := &verifier{o: o, now: now, report: report, names: map[iam.ID]string{}, uncompared: map[string]int{}, exported: source.exported, detailed: source.detailed}
+		v.sourceRoles = map[iam.ID]bool{}
+		recognized := !source.keepsIDs() || len(samples[o.Name]) > 0 // otherwise any import may have brought this source's rows
+		v.otherImports = func(name string) bool { return recognized && name != o.Name }
+		if err := v.run(ctx, r); err != nil {
+			return err
+		}
+		v.completeReport(source)
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -253,6 +281,7 @@ func oneByOne[S, T any](ctx context.Context, v *verifier, what iam.ImportKind, s
 		}
 		v.kind.Source++
 		v.tell()
+		v.key = s.key
 		row, here := k.get(v.now.Reader, s.id)
 		if _, twice := seen[s.id]; here && !twice {
 			seen[s.id] = struct{}{}
@@ -307,7 +336,7 @@ func rowsOf[S any](ctx context.Context, r *reader, s *tableSpec, read func(*row)
 				if one.gone {
 					continue // if the cluster still has it, the scan of the cluster reports that
 				}
-				found := sourced[S]{row: read(one)}
+				found := sourced[S]{row: read(one), key: one.name()}
 				found.id = one.table.idOf(one.table.tableSpec, after)
 				if one.reason != "" {
 					found.problem = &Difference{ID: one.name(), Fields: []string{one.field}, Reason: one.reason}
@@ -326,6 +355,7 @@ func rowsOf[S any](ctx context.Context, r *reader, s *tableSpec, read func(*row)
 // sourced is a row of the source.
 type sourced[S any] struct {
 	id      iam.ID
+	key     string // at the source
 	row     S
 	problem *Difference // why it cannot be imported
 }
@@ -398,6 +428,7 @@ func byName[S, T any](v *verifier, kind iam.ImportKind, source iter.Seq2[sourced
 		}
 		v.kind.Source++
 		name := nameOf(&s.row)
+		v.key = name
 		row, there := rows[name]
 		switch {
 		case s.problem != nil:

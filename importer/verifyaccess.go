@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -43,4 +44,45 @@ func (v *verifier) settleEvents(ours *api.UserDetails, s *api.ImportUser, user i
 	if s.AwaitsFactor && (record.AwaitsFactor || (len(s.Apps) > 0 && len(record.Apps) > 0)) {
 		ours.AwaitsFactor = true
 	}
+}
+
+// liftedRestrictions finds the restrictions that an import has brought, and that the source no longer has.
+func (v *verifier) liftedRestrictions(f *findings, s *api.ImportUser, here *iam.User) {
+	if v.detailed { // all details were compared
+		return
+	}
+	record, _ := v.now.Imported(iam.ImportUser, here.ID)
+	hadExpiry, hadToChange := fsm.HadRestrictions(record)
+	f.differ("expires_at", hadExpiry && s.ExpiresAt.IsZero() && here.ExpiresAt != 0)
+	f.differ("must_change_password", hadToChange && !s.MustChangePassword && here.MustChangePassword)
+	needsFactor := s.AwaitsFactor || s.HasFactor || len(s.Apps) > 0
+	f.differ("awaits_second_factor", !v.exported && record.AwaitsFactor && here.AwaitsFactor && !needsFactor)
+}
+
+// foreignWaysToSignIn compares the authenticator apps and connected accounts of another system with those of the last import.
+func (v *verifier) foreignWaysToSignIn(f *findings, s *api.ImportUser, id iam.ID) {
+	record, _ := v.now.Imported(iam.ImportUser, id)
+	if s.Apps != nil { // an app that could not be imported has left the user waiting for a setup code
+		f.differ("authenticator_apps", len(s.Apps) < len(record.Apps) || (len(s.Apps) > 0 && len(record.Apps) == 0 && !record.AwaitsFactor))
+	}
+	var links []iam.ID
+	for _, identity := range s.Identities {
+		provider, known := iam.ProviderCalled(v.now.Providers(), identity.Provider)
+		subject, problem := provider.ImportedSubject(identity.Subject)
+		if !known || problem != "" || len(links) == iam.MaxImportedIdentities {
+			v.uncompared["connected accounts that can't be imported"]++
+			continue
+		}
+		links = append(links, iam.ImportedLinkID(iam.Link{Provider: provider.ID, Subject: subject}))
+	}
+	f.differ("linked_identities", s.Identities != nil && len(iam.Without(links, record.Links))+len(iam.Without(record.Links, links)) > 0)
+}
+
+// acceptRenamed replaces a name of the source with the one that an import has chosen for it, if the options allow that.
+func (v *verifier) acceptRenamed(field string, theirs *string, here string, id iam.ID) bool {
+	renamed := v.o.Renamed && *theirs != here && fsm.IsRenamed(field, *theirs, here, id)
+	if renamed {
+		*theirs = here
+	}
+	return renamed
 }

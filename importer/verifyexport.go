@@ -58,6 +58,7 @@ func sameFoldedNames(a, b []string) bool {
 // their own in a cluster that is in use, so an imported user differs only if the source has changed since the import.
 func (v *verifier) waysToSignIn(f *findings, s *api.ImportUser, id iam.ID) {
 	if !v.exported {
+		v.foreignWaysToSignIn(f, s, id)
 		return
 	}
 	var apps, factors, links []iam.ID

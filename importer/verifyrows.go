@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -25,6 +26,7 @@ func (v *verifier) scope(s *api.ImportScope, here *iam.Scope) (f findings) {
 }
 
 func (v *verifier) role(s *api.ImportRole, here *iam.Role) (f findings) {
+	v.sourceRoles[here.ID] = true
 	adopted := v.adopted(iam.ImportRole, s.ID, here.ID)
 	f.differ("description", s.Description != here.Description && !(adopted && s.Description == ""))
 	f.details(s.RoleDetails, roleDetails(here), v.detailed && !adopted)
@@ -70,6 +72,11 @@ func createdUnless(adopted bool, created time.Time) time.Time {
 }
 
 func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
+	v.countUser(s, *here)
+	v.acceptRenamed("username", &s.Username, here.Username, here.ID)
+	if v.acceptRenamed("email", &s.Email, here.Email, here.ID) {
+		s.Verified = here.Verified
+	}
 	if !s.Active || here.Blocked || here.Suspended() { // no import can change what this cluster's own providers say
 		here, _ = withExportedStanding(v.now.Reader, here)
 	}
@@ -90,6 +97,7 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 	details.Suspended = s.Suspended && !here.Active
 	v.settleEvents(&details, s, here.ID)
 	f.details(s.UserDetails, details, v.detailed)
+	v.liftedRestrictions(&f, s, here)
 	v.posix(&f, s.Posix, here.ID)
 	v.waysToSignIn(&f, s, here.ID)
 	v.sshKeys(&f, s, here.ID)
@@ -105,24 +113,37 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 func (v *verifier) password(f *findings, s *api.ImportUser, here *iam.User) {
 	// password_changed_at defaults to the creation time, as in the documented schema.
 	changed, changedHere := iam.TimeOf(s.PasswordChangedAt), max(here.PasswordChangedAt, here.CreatedAt)
-	if changed == 0 {
+	record, imported := v.now.Imported(iam.ImportUser, here.ID)
+	dated := changed != 0
+	if !dated && record.PasswordSet != 0 {
+		changed, changedHere = record.PasswordSet, here.PasswordChangedAt
+	} else if !dated {
 		changed = iam.TimeOf(s.CreatedAt)
 	}
 	hash := knownNow(here.PasswordHash)
+	_, unsupported := secret.Recognize(s.PasswordHash)
+	same := sameHash(s.PasswordHash, hash) || (unsupported != nil && iam.Unusable(hash))
+	arrived := fsm.HadHash(record, s.PasswordHash) // which a new hash of the same password does not hide
 	switch newer := changedHere > changed; {
 	case s.PasswordHash == iam.UnusableHash && !iam.Unusable(hash) && !v.passwordWasSetHere(s, here):
 		f.differ("password_hash", true)
+	case !dated && !same && !arrived:
+		f.differ("password_hash", true)
 	case newer && !v.o.Strict:
+		if !same {
+			v.uncompared["passwords that were changed in Keystone"]++
+		}
 		// An unusable hash is not a password change: it was imported from a source without that timestamp.
 		f.mustReset = iam.Unusable(hash)
 		f.movedOn = !f.mustReset
 	case changedHere != changed:
 		f.differ("password_changed_at", true)
 		f.differ("password_hash", !sameHash(s.PasswordHash, hash))
-	case iam.Unusable(hash):
-		f.mustReset = true
-	case sameHash(s.PasswordHash, hash):
-	case !v.o.Strict && hashedAnew(s, here):
+	case same:
+		f.mustReset = iam.Unusable(hash)
+	case v.o.Strict:
+		f.differ("password_hash", true)
+	case arrived && unsupported == nil && strings.HasPrefix(hash, "$argon2id$"), !imported && hashedAnew(s, here):
 		f.hashedAnew = true
 	default:
 		f.differ("password_hash", true)
@@ -162,6 +183,7 @@ func parameters(hash string) string {
 }
 
 func (v *verifier) client(s *api.ImportClient, here *iam.Client) (f findings) {
+	v.acceptRenamed("client_id", &s.ClientID, here.ClientID, here.ID)
 	f.differ("client_id", s.ClientID != here.ClientID)
 	v.secret(&f, s, here)
 	f.differ("name", s.Name != here.Name)
@@ -203,6 +225,8 @@ func (v *verifier) secret(f *findings, s *api.ImportClient, here *iam.Client) {
 	switch {
 	case here.Type == iam.Public:
 	case iam.Unusable(knownNow(here.SecretHash)):
+		_, unsupported := secret.Recognize(hash)
+		f.differ("client_secret_hash", unsupported == nil)
 		f.mustReset = true
 	case sameHash(hash, knownNow(here.SecretHash)) && bytes.Equal(digest, here.SecretDigest):
 	default:

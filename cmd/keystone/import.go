@@ -22,6 +22,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
 // importPatience is how long an import waits for a source or a cluster that has gone away.
@@ -34,7 +35,7 @@ func importCommand() *cobra.Command {
 		Use:   "import",
 		Short: "Import users, roles and clients from a file or a PostgreSQL database",
 		Long: `Imports users, roles, scopes and clients from a PostgreSQL database, with their ids and password hashes. The command
-first shows which tables and columns it uses. It never changes the database.
+shows who can sign in, and which tables and columns it uses. It never changes the database.
 
 You can also pass a file to --from: CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export. Keystone detects
 the format. An import from a file never deletes users. It updates only users that were created by an earlier import with
@@ -59,6 +60,7 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
 		"These tokens work only if the cluster uses JWT_ALGORITHM=HS256. Its JWT_SECRET_KEY and JWT_ISSUER must also match the source system's")
 	f.BoolVar(&run.o.RateLimits, "rate-limits", false, rateLimitsUsage)
+	f.BoolVar(&run.o.SuspendMissing, "suspend-missing", false, "suspend the users of earlier runs whose rows are missing in the database. This is the default for a restored copy of the database")
 	f.BoolVar(&run.o.Restart, "restart", false, "start from the beginning, even if an earlier run was interrupted")
 	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
 	f.StringVar(&run.o.Name, "name", "", "name of the import (default: derived from the database or the file name). The cluster stores the import's progress under this name")
@@ -71,8 +73,8 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 		if run.o.Batch, err = cli.WholeNumber("batch", batch, 1, 2000); err != nil {
 			return err
 		}
-		if !slices.Contains([]string{api.ConflictSkip, api.ConflictRename, api.ConflictFail}, run.o.OnConflict) {
-			return cli.BadValue("on-conflict", "must be \"skip\", \"rename\" or \"fail\"")
+		if err := checkOnConflict(run.o.OnConflict); err != nil {
+			return err
 		}
 		if run.o.MostSuspended, err = mostSuspended(cmd); err != nil {
 			return err
@@ -81,6 +83,13 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	}
 	cmd.AddCommand(importMappingCommand(), importTestLoginCommand(), syncCommand(), verifyCommand())
 	return cmd
+}
+
+func checkOnConflict(value string) error {
+	if !slices.Contains([]string{api.ConflictSkip, api.ConflictRename, api.ConflictFail}, value) {
+		return cli.BadValue("on-conflict", "must be \"skip\", \"rename\" or \"fail\"")
+	}
+	return nil
 }
 
 const rateLimitsUsage = "also import the rate limits of clients. If the source system never enforced these limits, check them first, because Keystone will enforce them"
@@ -98,6 +107,9 @@ func sourceFlags(cmd *cobra.Command) *cobra.Command {
 // sourceOf returns what the flags of a source say.
 func sourceOf(cmd *cobra.Command) (url string, m importer.Mapping, err error) {
 	if url, err = databaseOf(cmd, "from"); err != nil {
+		return "", m, err
+	}
+	if err := refuseDumpFile(url); err != nil {
 		return "", m, err
 	}
 	if path, _ := cmd.Flags().GetString("mapping"); path != "" {
@@ -171,16 +183,17 @@ func (r *importRun) do(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if r.o.Name == "" {
-		r.o.Name = source.Name()
+	isCopy, err := nameImport(ctx, cmd.ErrOrStderr(), source, &r.o)
+	if err != nil {
+		return err
+	}
+	if isCopy {
+		r.o.Restart = true // an unfinished run may have read an earlier copy
+		r.o.SuspendMissing = r.o.SuspendMissing || !cmd.Flags().Changed("suspend-missing")
 	}
 	plan := source.Plan(r.o.Sessions)
 	asJSON, _ := cmd.Flags().GetBool("json")
 	out := cmd.OutOrStdout()
-	waitsForVerdict := r.o.DryRun && !asJSON && cli.IsTerminal(out)
-	if !asJSON && !waitsForVerdict {
-		r.printPlan(out, source, planVerdict(source.Where(), plan))
-	}
 	warnOfUselessSessions(ctx, cmd.ErrOrStderr(), r.o)
 	closeNotes, err := r.openNotes()
 	if err != nil {
@@ -191,13 +204,16 @@ func (r *importRun) do(cmd *cobra.Command) error {
 	r.o.Patience, r.o.Say, r.o.Progress = importPatience, live.say, live.importing
 	report, failure := source.Import(ctx, r.o)
 	live.end()
-	if waitsForVerdict {
-		r.printPlan(out, source, dryRunVerdict(report))
-	}
 	if asJSON {
 		err = json.NewEncoder(cmd.OutOrStdout()).Encode(importResult{plan, report})
 	} else {
-		printImport(cmd.OutOrStdout(), report, r.notes)
+		printOutcome(out, report.Outcome, report.Resumed || !report.Finished)
+		r.printPlan(out, source, planVerdict(report))
+		printImport(out, report, r.notes)
+	}
+	if report.MissingUsers > 0 && !r.o.SuspendMissing {
+		printWrapped(cmd.ErrOrStderr(), "warning: ", plural.Count(report.MissingUsers, "user of an earlier run is", "users of earlier runs are")+
+			" missing in the database, but can still sign in. To suspend such users, add --suspend-missing.")
 	}
 	noteUsersWithoutRole(ctx, cmd.ErrOrStderr(), r.o, report)
 	if failure == nil {
@@ -343,7 +359,14 @@ func (l *liveLine) importing(p importer.Progress) {
 func summary(out io.Writer, r *importer.Report) {
 	sum := r.Sum()
 	printRefusalEffects(out, sum.RefusalEffects, r.DryRun)
-	what := ending(r.DryRun, r.Finished)
+	refused := sum.Refused
+	if r.Whole != nil {
+		refused = max(refused, int(r.Whole.Refused))
+	}
+	what := ending(r.DryRun, r.Finished, refused)
+	if r.Finished && !r.DryRun && refused == 0 && r.MissingUsers > sum.Suspended {
+		what = "The import has ended, but users who are missing in the database can still sign in"
+	}
 	printWrapped(out, "", fmt.Sprintf("%s. %d rows in %.1f s (%.0f rows/s).", what, sum.Read, r.Seconds, float64(sum.Read)/max(r.Seconds, 0.001)))
 	if r.Whole != nil {
 		fmt.Fprintf(out, cli.Wording(out,
@@ -353,7 +376,7 @@ func summary(out io.Writer, r *importer.Report) {
 	}
 }
 
-func ending(dryRun, finished bool) string {
+func ending(dryRun, finished bool, refused int) string {
 	switch {
 	case dryRun && finished:
 		return "This was a dry run: nothing was changed"
@@ -361,6 +384,8 @@ func ending(dryRun, finished bool) string {
 		return "The dry run was interrupted: nothing was changed"
 	case !finished:
 		return "The import is not complete: run the command again to go on"
+	case refused > 0:
+		return "The import has ended, but " + plural.Count(refused, "row was", "rows were") + " refused: correct the source and import again"
 	}
 	return "The import is complete"
 }

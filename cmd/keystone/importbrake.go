@@ -35,7 +35,7 @@ func printRefusalEffects(out io.Writer, e api.RefusalEffects, dryRun bool) {
 		suspended, took = "would suspend", "would take"
 	}
 	if e.Suspended > 0 {
-		printWrapped(out, "", fmt.Sprintf("Unreadable rows %s %s. Import valid rows within 30 days, and their API keys and device passwords work again.",
+		printWrapped(out, "", fmt.Sprintf("Unreadable or missing rows %s %s. Import valid rows within 30 days, and their API keys and device passwords work again.",
 			suspended, plural.Count(e.Suspended, "user", "users")))
 	}
 	if e.Restricted > 0 {
@@ -48,6 +48,6 @@ func brakeError(e api.RefusalEffects) error {
 	if e.AtBrake == 0 {
 		return nil
 	}
-	return fmt.Errorf("so many rows are unreadable that it looks like a mistake, so %s not suspended. "+
+	return fmt.Errorf("so many rows are unreadable or missing that it looks like a mistake, so %s not suspended. "+
 		"Correct the rows and run the command again. To suspend these users, add --most-suspended %d", plural.Count(e.AtBrake, "user is", "users are"), e.AtBrake+e.Suspended)
 }

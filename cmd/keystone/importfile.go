@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -26,7 +27,7 @@ const maxPiped = 128 << 20
 // The flags of keystone import that are for one kind of source.
 var (
 	fileFlags     = []string{"encoding", "column", "ignore-unknown-status", "invite", "verify-addresses"}
-	databaseFlags = []string{"schema", "mapping", "answer", "sessions", "rate-limits"}
+	databaseFlags = []string{"schema", "mapping", "answer", "sessions", "rate-limits", "suspend-missing"}
 )
 
 // fileImport is what the flags say about a file.
@@ -79,7 +80,11 @@ func openContent(path string, stdin io.Reader) (content *io.SectionReader, close
 			return io.NewSectionReader(file, 0, info.Size()), closeFile, nil
 		}
 	}
-	piped, err := textfile.ReadLimited(stdin, "the piped input", maxPiped)
+	buffered := bufio.NewReaderSize(stdin, importfile.DumpHeadBytes)
+	if err := refuseDump(buffered, "FILE"); err != nil {
+		return nil, closeFile, err
+	}
+	piped, err := textfile.ReadLimited(buffered, "the piped input", maxPiped)
 	return io.NewSectionReader(bytes.NewReader(piped), 0, int64(len(piped))), closeFile, err
 }
 
@@ -99,6 +104,9 @@ func (i *fileImport) options(path, name string) (importfile.Options, error) {
 }
 
 func (r *importRun) fromFile(ctx context.Context, cmd *cobra.Command, path string) error {
+	if err := refuseDumpFile(path); err != nil {
+		return err
+	}
 	if err := refuseFlags(cmd, databaseFlags, "a database"); err != nil {
 		return err
 	}
@@ -143,12 +151,14 @@ func (r *importRun) sendFile(ctx context.Context, cmd *cobra.Command, file *impo
 	defer closeNotes()
 	live := newLiveLine(cmd.ErrOrStderr())
 	r.o.Patience, r.o.Say, r.o.Progress = importPatience, live.say, live.importing
+	var outcome importer.Outcome
+	r.o.FileOutcome = &outcome
 	report, failure := importer.ImportFile(ctx, file, r.o, note)
 	live.end()
 	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
 		err = json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	} else if len(report.Counts) > 0 || failure == nil {
-		printFileImport(cmd.OutOrStdout(), report, r.notes)
+		printFileImport(cmd.OutOrStdout(), report, outcome, r.notes)
 	}
 	if failure == nil {
 		failure = brakeError(effectsOfFile(report))

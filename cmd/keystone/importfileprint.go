@@ -12,6 +12,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
@@ -31,10 +32,12 @@ func printRows(out io.Writer, header table.Row, rows []table.Row) {
 	t.Render()
 }
 
-func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
+func printFileImport(out io.Writer, r api.ImportFileReport, outcome importer.Outcome, notesFile string) {
 	fmt.Fprintf(out, cli.Wording(out,
 		"Read as %s in %s, for the import %s.\n",
 		"The file was read as %s (encoding: %s). This import is named %q.\n"), r.Format, r.Encoding, r.Source)
+	printOutcome(out, outcome, r.Resumed || !r.Finished)
+	refused := 0
 	var columns, people, counts []table.Row
 	for _, c := range r.Columns {
 		columns = append(columns, table.Row{c.Header, cmp.Or(c.Field, "(ignored)")})
@@ -47,6 +50,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 		printRows(out, table.Row{"line", "username", "email", "name", "active", "roles", "groups"}, people)
 	}
 	for _, c := range r.Counts {
+		refused += c.Refused
 		counts = append(counts, table.Row{c.Kind + "s", c.Read, c.Created, c.Updated, c.Unchanged, c.Refused})
 	}
 	printRows(out, table.Row{"", "read", "created", "updated", "unchanged", "refused"}, counts)
@@ -83,7 +87,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	if r.Resumed {
 		fmt.Fprintln(out, "An earlier run already imported the first rows of the file. The numbers above do not include those rows.")
 	}
-	fmt.Fprintln(out, ending(r.DryRun, r.Finished)+".")
+	fmt.Fprintln(out, ending(r.DryRun, r.Finished, refused)+".")
 }
 
 // printFileNotes shows refusals first, each with its line, and other notes once for all rows that have them.

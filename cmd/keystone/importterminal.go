@@ -38,19 +38,11 @@ func printWrapped(out io.Writer, prefix, paragraph string) {
 	}
 }
 
-// planVerdict is the first sentence of an import.
-func planVerdict(where string, plan []importer.PlannedTable) string {
-	var counts []string
-	for _, p := range plan {
-		if noun := strings.ReplaceAll(p.Name, "_", " "); p.Rows > 0 || p.Name == "users" {
-			counts = append(counts, plural.Count(p.Rows, strings.TrimSuffix(noun, "s"), noun))
-		}
+// planVerdict is the sentence above the plan.
+func planVerdict(r *importer.Report) string {
+	if !r.DryRun {
+		return "From " + r.Database + ":"
 	}
-	return "Ready to import " + strings.Join(counts, ", ") + " from " + where + "."
-}
-
-// dryRunVerdict is the first sentence of a dry run.
-func dryRunVerdict(r *importer.Report) string {
 	sum := r.Sum()
 	if !r.Finished {
 		return "The dry run did not finish. This is the plan for " + r.Database + "."

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -125,8 +126,8 @@ func (r *syncRun) check() (err error) {
 			return fmt.Errorf("--%s must be a time from 100ms to 24h, such as 30s", d.flag)
 		}
 	}
-	if !slices.Contains([]string{api.ConflictSkip, api.ConflictRename, api.ConflictFail}, r.s.OnConflict) {
-		return cli.BadValue("on-conflict", "must be \"skip\", \"rename\" or \"fail\"")
+	if err := checkOnConflict(r.s.OnConflict); err != nil {
+		return err
 	}
 	if !slices.Contains([]string{importer.SyncAuto, importer.SyncLogical, importer.SyncPolling}, r.s.Method) {
 		return cli.BadValue("method", "must be \"auto\", \"logical\" or \"polling\"")
@@ -170,14 +171,14 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 	if err != nil {
 		return err
 	}
-	if r.s.Name == "" {
-		r.s.Name = source.Name()
-	}
 	if r.s.Slot == "" {
-		r.s.Slot = importer.SlotName(r.s.Name)
+		r.s.Slot = importer.SlotName(cmp.Or(r.s.Name, source.Name())) // --drop must find it without asking a node
 	}
 	if r.drop {
 		return r.remove(ctx, cmd, source)
+	}
+	if _, err := nameImport(ctx, cmd.ErrOrStderr(), source, &r.s.Options); err != nil {
+		return err
 	}
 	closeNotes, err := r.openNotes()
 	if err != nil {

@@ -9,15 +9,17 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/admin"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/importer"
+	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
 func verifyCommand() *cobra.Command {
-	var most, name string
+	var most, name, onConflict string
 	var strict bool
 	cmd := cli.JSONFlag(sourceFlags(operator.Command(&cobra.Command{
 		Use:   "verify",
@@ -43,18 +45,22 @@ does not treat them as differences unless you add --strict:
 
 A row that was deleted from the database after the import is a difference if Keystone still has it, unless it is a
 user who is suspended or disabled.
-Sessions, refresh tokens and emailed links are not compared.`,
+Sessions, refresh tokens and emailed links are not compared. The result lists the columns that are not compared.`,
 		Example: `  keystone import verify --from postgres://reader@db.example.org/auth
   keystone import verify --from postgres://reader@db.example.org/reports --strict --json`,
 		Args: cobra.NoArgs,
 	})))
 	flags := cmd.Flags()
-	flags.StringVar(&name, "name", "", "name of the import to verify; needed only if you gave keystone import a --name (default: derived from the database)")
+	flags.StringVar(&name, "name", "", "name of the import to verify (default: the import that has this database's users)")
+	flags.StringVar(&onConflict, "on-conflict", api.ConflictSkip, "the value that you gave keystone import. With \"rename\", the names that the import has chosen are not differences")
 	flags.StringVar(&most, "list", "20", "maximum number of differences to list")
 	flags.BoolVar(&strict, "strict", false, "also count changes made in Keystone since the import as differences, such as new users, new passwords and later login times")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		n, err := cli.WholeNumber("list", most, 0, 1_000_000)
 		if err != nil {
+			return err
+		}
+		if err := checkOnConflict(onConflict); err != nil {
 			return err
 		}
 		url, m, err := sourceOf(cmd)
@@ -69,7 +75,7 @@ Sessions, refresh tokens and emailed links are not compared.`,
 		}
 		// Without the deadline of other commands: there may be much to read.
 		return operator.Run(cmd, func(_ context.Context, c *client.Client) error {
-			return runVerify(ctx, cmd, c, source, importer.VerifyOptions{Name: name, Strict: strict, Most: n})
+			return runVerify(ctx, cmd, c, source, importer.VerifyOptions{Name: name, Strict: strict, Most: n, Renamed: onConflict == api.ConflictRename})
 		})
 	}
 	return cmd
@@ -105,6 +111,15 @@ func printDifferences(cmd *cobra.Command, v *importer.Verification) error {
 	out := cmd.OutOrStdout()
 	asJSON, _ := cmd.Flags().GetBool("json")
 	if !asJSON {
+		printOutcome(out, v.Outcome, false)
+		notCompared := v.NotCompared
+		if len(v.Outcome.StayedBehind) > 0 {
+			notCompared = append([]string{"all that stayed behind"}, notCompared...)
+		}
+		printNames(out, "Not compared: ", notCompared)
+		if v.MissingUsers > 0 {
+			printWrapped(out, "Missing in the database: ", plural.Count(v.MissingUsers, "user", "users")+", without access in Keystone.")
+		}
 		for _, d := range v.Differences {
 			line := fmt.Sprintf("%s %s: %s", d.Kind, admin.Dash(d.ID), d.What)
 			if len(d.Fields) > 0 {
@@ -114,6 +129,9 @@ func printDifferences(cmd *cobra.Command, v *importer.Verification) error {
 				line += ": " + d.Reason
 			}
 			fmt.Fprintln(out, line)
+			if d.Key != "" {
+				fmt.Fprintf(out, "  in the source: %s %s\n", d.Kind, d.Key)
+			}
 		}
 		if v.More > 0 {
 			fmt.Fprintf(out, "and %d more differences\n", v.More)
@@ -129,7 +147,7 @@ func printDifferences(cmd *cobra.Command, v *importer.Verification) error {
 		"kind", "source", "cluster", "same", "different", "only at source", "only here", "cannot be imported", "own", "moved on", "hashed anew", "must reset",
 	}, rows)
 	if err == nil && !asJSON && v.Same {
-		fmt.Fprintln(out, cli.Wording(out, "There is no difference.", "The database and the cluster have no differences."))
+		fmt.Fprintln(out, cli.Wording(out, "There is no difference.", "The database and the cluster have no differences in the compared data."))
 	}
 	return err
 }

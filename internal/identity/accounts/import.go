@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -66,6 +67,12 @@ func (s *Service) importPart(ctx context.Context, origin fsm.Origin, batch *fsm.
 	if err == nil {
 		index, err = res.Index, res.Decode(&out)
 	}
+	if err == nil && batch.CountSignIns {
+		err = s.State.ReadLatest(ctx, func(r *store.Reader) error {
+			out.Obstacles = batch.SignInObstacles(r, s.Login.Now())
+			return nil
+		})
+	}
 	return out, index, err
 }
 
@@ -76,7 +83,9 @@ func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm
 		return out, 0, iam.Errorf(iam.PayloadTooLarge, "The batch is too large. When \"on_conflict\" is \"fail\", a batch can have at most %d rows and 250 KiB.", iam.MaxImportRows)
 	}
 	parts := batch.Split()
+	out.Obstacles = map[iam.ID]access.Decision{}
 	for i, part := range parts {
+		part.CountSignIns = batch.CountSignIns
 		from := origin
 		if i < len(parts)-1 && !origin.RequestID.IsZero() {
 			from.RequestID = iam.DerivedID("part of an import", origin.RequestID.String(), strconv.Itoa(i))
@@ -86,6 +95,7 @@ func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm
 			return out, index, err
 		}
 		index = at
+		maps.Copy(out.Obstacles, one.Obstacles)
 		out.Created += one.Created
 		out.Updated += one.Updated
 		out.Unchanged += one.Unchanged

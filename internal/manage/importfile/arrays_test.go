@@ -34,3 +34,13 @@ func FuzzSplitArray(f *testing.F) {
 		}
 	})
 }
+
+func FuzzDumpAdvice(f *testing.F) {
+	f.Add([]byte("PGDMP"), "it's\n.dump")
+	f.Add([]byte(packed("--\n-- PostgreSQL database cluster dump\n")), "all.sql.gz")
+	f.Fuzz(func(t *testing.T, head []byte, path string) {
+		if got, want := DumpAdvice(head, path), DumpAdvice(head, "dump"); strings.Count(got, "\n") != strings.Count(want, "\n") {
+			t.Errorf("the path has added a command: %s", got)
+		}
+	})
+}

@@ -129,13 +129,22 @@ func (f *parsedFile) text() io.Reader { return f.encoding.NewReader(f.bytes()) }
 var otherFiles = map[string]string{
 	"\xd0\xcf\x11\xe0": "the file is a workbook in the old Excel format, or has a password: save the sheet as .xlsx without a password, or as CSV",
 	"%PDF":             "the file is a PDF document: save the list as CSV",
+	"\x28\xb5\x2f\xfd": "the file is compressed with Zstandard: unpack it with zstd -d",
+	"\x04\x22\x4d\x18": "the file is compressed with LZ4: unpack it with lz4 -d",
+	"\xfd7zX":          "the file is compressed with xz: unpack it with xz -d",
+	"BZh9":             "the file is compressed with bzip2: unpack it with bzip2 -d",
 }
 
 func (f *parsedFile) unpack() error {
-	magic := make([]byte, 4)
-	if _, err := f.content.ReadAt(magic, 0); err != nil && !errors.Is(err, io.EOF) {
+	head := make([]byte, DumpHeadBytes)
+	n, err := f.content.ReadAt(head, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
+	if advice := DumpAdvice(head[:n], cmp.Or(f.o.FileName, "FILE")); advice != "" {
+		return &Error{Reason: advice}
+	}
+	magic := head[:4]
 	if reason, known := otherFiles[string(magic)]; known {
 		return &Error{Reason: reason}
 	}

@@ -31,6 +31,8 @@ type Run struct {
 	Restart    bool // begin anew, even if the same file was imported in part
 	// MostSuspended is api.ImportRequest.MostSuspended.
 	MostSuspended int
+	// CountSignIns sets that field in the requests that the report counts.
+	CountSignIns bool
 
 	Progress func(kind string, done int)    `json:"-"` // called after each batch, if set
 	Note     func(api.ImportFileNote) error `json:"-"` // called with every note, also beyond those of the report, if set
@@ -46,6 +48,9 @@ const (
 	cursorPrefix = "file "
 )
 
+// IsCursor tells whether an import's cursor is that of a file.
+func IsCursor(cursor string) bool { return strings.HasPrefix(cursor, cursorPrefix) }
+
 // Import sends the file to the cluster. The report is of what was done until then, also beside an error.
 func (f *parsedFile) Import(ctx context.Context, to Cluster, o Run) (api.ImportFileReport, error) {
 	o.OnConflict, o.Batch = cmp.Or(o.OnConflict, api.ConflictSkip), cmp.Or(o.Batch, usualBatch)
@@ -59,6 +64,7 @@ func (f *parsedFile) Import(ctx context.Context, to Cluster, o Run) (api.ImportF
 		trial.o.expectedSuspensions = o.expectedSuspensions
 		if o.DryRun {
 			trial.o.Note, trial.o.Progress = o.Note, o.Progress
+			trial.o.CountSignIns = o.CountSignIns
 		}
 		if err := trial.all(ctx); err != nil || o.DryRun {
 			return trial.finish(), err
@@ -126,7 +132,7 @@ func (r *run) begin(ctx context.Context) (err error) {
 	if r.cursor, err = r.to.Cursor(ctx, r.file.source); err != nil || r.cursor == "" {
 		return err
 	}
-	if !strings.HasPrefix(r.cursor, cursorPrefix) {
+	if !IsCursor(r.cursor) {
 		return &Error{Reason: "this import would be named " + strconv.Quote(r.file.source) +
 			", but an import from another kind of source already has that name. Choose another name", Option: "name"}
 	}
@@ -230,6 +236,7 @@ func (r *run) send(ctx context.Context, place string) error {
 	request.Source, request.OnConflict, request.DryRun, request.IgnoreRateLimits = r.file.source, r.o.OnConflict, r.o.DryRun, true
 	request.MostSuspended = r.o.MostSuspended
 	request.ExpectedSuspensions = r.o.expectedSuspensions
+	request.CountSignIns = r.o.CountSignIns && len(rows) > 0 && rows[0].kind == kindUser
 	request.After, request.Cursor = r.cursor, cursorPrefix+r.file.digest+" "+place
 	request.Partial = &api.ImportPartial{Fields: slices.Sorted(maps.Keys(r.file.told)), DefinesGroups: r.file.definesGroups}
 	if r.file.o.VerifyAddresses && r.file.told[fieldEmail] && !r.file.told[fieldVerified] {

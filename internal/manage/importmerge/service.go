@@ -8,6 +8,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
 	"github.com/keystone-auth/keystone/internal/state"
@@ -109,6 +110,12 @@ func (in *importIn) tell(r api.ImportRequest, out fsm.ImportOutcome) api.ImportR
 	answer := api.ImportResponse{
 		Cursor: r.Cursor, Created: out.Created, Updated: out.Updated, Unchanged: out.Unchanged, Deleted: out.Deleted, Refused: out.Refused, Notes: notes,
 		RefusalEffects: api.RefusalEffects{Restricted: out.Restricted, Suspended: out.Suspended, AtBrake: out.AtBrake},
+	}
+	if r.CountSignIns {
+		answer.SignIns = map[string]int{string(access.Admitted): 0}
+		for _, obstacle := range out.Obstacles {
+			answer.SignIns[string(obstacle)]++
+		}
 	}
 	answer.DeriveRules() // the leader may run an older release
 	if r.DryRun {

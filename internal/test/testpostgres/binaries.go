@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"testing"
 )
 
 // errMissing says what to do where there is no PostgreSQL. The tests that need one fail: skipped tests are
@@ -53,6 +54,16 @@ func binaries() (dir string, err error) {
 		return "", errMissing
 	}
 	return dir, nil
+}
+
+// Folder returns the folder that has the server's programs, such as pg_dump.
+func Folder(t testing.TB) string {
+	t.Helper()
+	dir, err := binaries()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }
 
 var major = regexp.MustCompile(`\(PostgreSQL\) (\d+)`)

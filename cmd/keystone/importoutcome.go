@@ -1,0 +1,87 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/importer"
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/text/plural"
+)
+
+// obstacleWords are the reasons of importer.Outcome for people.
+var obstacleWords = map[access.Decision]string{
+	importer.NotImported:      "not imported",
+	access.UserDisabled:       "disabled",
+	access.UserExpired:        "expired",
+	access.UserLocked:         "locked",
+	access.UserSuspended:      "suspended",
+	access.UserBlocked:        "blocked",
+	access.NoFirstFactor:      "no usable password",
+	access.SecondFactorUnset:  "a setup code is needed for the second factor",
+	access.AddressUnconfirmed: "email address not confirmed",
+	access.OwnerWithdrawn:     "directory missing or disabled",
+	access.ProviderWithdrawn:  "identity provider missing or disabled",
+}
+
+// printOutcome prints the lines with which the results of a dry run, an import and a verification begin.
+func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
+	if o.Users == 0 && partial {
+		return
+	}
+	users := plural.Count(o.Users, "user", "users")
+	if partial {
+		users += " in this run"
+	}
+	if o.Unchecked > 0 {
+		printWrapped(out, "Can sign in: ", "not known, because the node runs an earlier release. See keystone import verify.")
+	} else {
+		printWrapped(out, "Can sign in: ", fmt.Sprintf("%d of %s.", o.CanSignIn, users))
+	}
+	reasons := map[string]int{}
+	for reason, n := range o.CannotSignIn {
+		reasons[cmp.Or(obstacleWords[access.Decision(reason)], strings.ReplaceAll(reason, "_", " "))] = n
+	}
+	printNames(out, "Can't sign in: ", largestFirst(reasons))
+	if len(o.Roles) == 0 {
+		printWrapped(out, "Roles: ", "nobody has one from the source.")
+	}
+	printNames(out, "Roles: ", largestFirst(o.Roles))
+	printNames(out, "Groups: ", largestFirst(o.Groups))
+	printNames(out, "Stayed behind: ", o.StayedBehind)
+}
+
+func largestFirst(counts map[string]int) []string {
+	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], strings.Compare(a, b)) })
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s (%d)", name, counts[name])
+	}
+	return names
+}
+
+func printNames(out io.Writer, title string, names []string) {
+	const most = 40
+	if len(names) > most {
+		names = append(names[:most:most], fmt.Sprintf("and %d more", len(names)-most))
+	}
+	if len(names) > 0 {
+		printWrapped(out, title, strings.Join(names, ", ")+".")
+	}
+}
+
+// nameImport gives an import its default name. isCopy says that the database continues an import from another place.
+func nameImport(ctx context.Context, out io.Writer, source *importer.Source, o *importer.Options) (isCopy bool, err error) {
+	if o.Name != "" {
+		return false, nil
+	}
+	if o.Name, err = source.RecognizeName(ctx, *o); err != nil || o.Name == source.Name() {
+		return false, err
+	}
+	printWrapped(out, "note: ", "this database has the users of the import "+o.Name+", so it updates them. For a separate source, add --name "+source.Name()+".")
+	return true, nil
+}

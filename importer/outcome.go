@@ -1,0 +1,115 @@
+package importer
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/access"
+)
+
+// Outcome says what a move means for the people of the source. A dry run, an import and a verification all report it.
+type Outcome struct {
+	Users     int `json:"users"` // at the source, without the deleted ones
+	CanSignIn int `json:"can_sign_in"`
+	// CannotSignIn counts the others by reason, such as user_disabled or NotImported.
+	CannotSignIn map[string]int `json:"cannot_sign_in,omitempty"`
+	// Unchecked counts the users about whom a node of an earlier release could not tell.
+	Unchecked int `json:"unchecked,omitempty"`
+	// Roles and Groups count the imported users who have each one directly.
+	Roles  map[string]int `json:"roles,omitempty"`
+	Groups map[string]int `json:"groups,omitempty"`
+	// StayedBehind names the tables and columns of a database that are not imported.
+	StayedBehind []string `json:"stayed_behind,omitempty"`
+}
+
+// NotImported is the reason in Outcome.CannotSignIn for users whom the cluster does not have.
+const NotImported = "not_imported"
+
+func increase(counts *map[string]int, name string, n int) {
+	if n <= 0 {
+		return
+	}
+	if *counts == nil {
+		*counts = map[string]int{}
+	}
+	(*counts)[name] += n
+}
+
+func (o *Outcome) addUsers(obstacle string, n int) {
+	o.Users += n
+	if obstacle == string(access.Admitted) {
+		o.CanSignIn += n
+	} else {
+		increase(&o.CannotSignIn, obstacle, n)
+	}
+}
+
+func (o *Outcome) addMember(roles, groups []string) {
+	for _, name := range distinctNames(roles) {
+		increase(&o.Roles, name, 1)
+	}
+	for _, name := range distinctNames(groups) {
+		increase(&o.Groups, name, 1)
+	}
+}
+
+// addBatch counts a batch of so many users, including those who could not be sent.
+func (o *Outcome) addBatch(users int, sent []api.ImportUser, answer api.ImportResponse) {
+	refused := map[string]bool{}
+	for _, n := range answer.Notes {
+		refused[n.ID] = refused[n.ID] || n.Outcome == api.ImportRefused
+	}
+	for i := range sent {
+		if refused[sent[i].ID] {
+			continue
+		}
+		o.addMember(sent[i].Roles, sent[i].Groups)
+		if answer.SignIns == nil {
+			o.Users++
+			o.Unchecked++
+			users--
+		}
+	}
+	for obstacle, n := range answer.SignIns {
+		o.addUsers(obstacle, n)
+		users -= n
+	}
+	o.addUsers(NotImported, users)
+}
+
+// stayedBehind names the columns and the tables about people that an import does not bring.
+func (s *Source) stayedBehind() (names []string) {
+	used := map[string]bool{} // several of the mapping's tables may read the same one
+	for _, p := range s.Plan(false) {
+		t := s.tables[specOf(p.Name).planned()]
+		if t == nil || p.Note != "" {
+			continue
+		}
+		for _, a := range t.relation.columns {
+			name := t.relation.name + "." + a.name
+			names = append(names, name)
+			used[name] = used[name] || !slices.Contains(p.Ignored, a.name)
+		}
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return used[name] })
+	if users := s.tables[usersShape]; users.elsewhere {
+		names = append(names, users.sourceColumns("is_superuser")...)
+	}
+	if s.tables[usersShape].relation.query != "" {
+		names = append(names, "the columns that the query for users leaves out")
+	}
+	return distinctNames(append(names, s.LeftOut()...))
+}
+
+// sourceColumns returns the source's names for those of the fields that it has. The table may be nil.
+func (t *table) sourceColumns(fields ...string) (names []string) {
+	if t == nil {
+		return nil
+	}
+	for _, field := range fields {
+		if at, mapped := t.at[field]; mapped {
+			names = append(names, t.relation.name+"."+t.columns[at])
+		}
+	}
+	return names
+}

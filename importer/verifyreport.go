@@ -1,0 +1,59 @@
+package importer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// countUser enters a user in the outcome, as the cluster has them.
+func (v *verifier) countUser(s *api.ImportUser, here iam.User) {
+	here.PasswordHash = knownNow(here.PasswordHash)
+	v.report.Outcome.addUsers(string(access.SignInObstacle(v.now.Reader, here, max(v.now.now, iam.Now()))), 1)
+	record, _ := v.now.Imported(iam.ImportUser, here.ID)
+	roles := v.namesOf(here.Roles)
+	if given := v.names[record.DefaultRole]; !slices.Contains(s.Roles, given) { // an import does not count it either
+		roles = slices.DeleteFunc(roles, func(name string) bool { return name == given })
+	}
+	v.report.Outcome.addMember(roles, sortedNames(here.Groups, v.now.groupName))
+}
+
+// completeReport adds who was not imported, and everything in which a change would have gone unnoticed.
+func (v *verifier) completeReport(s *Source) {
+	outcome := &v.report.Outcome
+	outcome.StayedBehind = s.stayedBehind()
+	for _, k := range v.report.Kinds {
+		if k.Kind == usersShape.kind {
+			outcome.addUsers(NotImported, int(k.Source)-outcome.Users)
+		}
+	}
+	all := slices.Concat(
+		s.tables[appsShape].sourceColumns("secret", "encoding", "type", "algorithm", "digits", "period", "name"),
+		s.tables[identitiesShape].sourceColumns("account"),
+	)
+	for _, linked := range s.linked {
+		isMapped := func(t *table) bool { return t.relation.name == linked.name }
+		if linked.used && !slices.ContainsFunc(slices.Collect(maps.Values(s.tables)), isMapped) {
+			all = append(all, "the parts of "+linked.name+" that the mapping does not read")
+		}
+	}
+	if tokens := s.tables[tokensShape]; tokens != nil {
+		all = append(all, tokens.relation.name)
+	}
+	if !v.o.Strict {
+		all = append(all, s.tables[clientsShape].sourceColumns("rate_limit_per_minute", "rate_limit_per_hour")...)
+		for _, shape := range sendOrder {
+			for _, name := range s.tables[shape].sourceColumns("last_login", "last_used", "total_requests", "password_changed_at", "updated_at") {
+				all = append(all, "older values of "+name)
+			}
+		}
+	}
+	for _, what := range slices.Sorted(maps.Keys(v.uncompared)) {
+		all = append(all, fmt.Sprintf("%s (%d)", what, v.uncompared[what]))
+	}
+	v.report.NotCompared = all
+}

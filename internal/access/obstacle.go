@@ -1,0 +1,28 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// SignInObstacle returns Admitted if a user can sign in without anybody's help, and otherwise the first reason against it.
+func SignInObstacle(r *store.Reader, u iam.User, now iam.Time) Decision {
+	switch status := StandingOf(Moment{State: r, Now: now, Version: Latest}, u).Status; {
+	case status != Admitted:
+		return status
+	case u.LockedAt(now):
+		return UserLocked
+	case !hasFirstFactor(r, u):
+		return NoFirstFactor
+	case u.AwaitsFactor && !HasSecondFactor(r, u.ID):
+		return SecondFactorUnset
+	}
+	return Admitted
+}
+
+func hasFirstFactor(r *store.Reader, u iam.User) bool {
+	isPasskey := func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey }
+	return !iam.Unusable(u.PasswordHash) || u.OwningDirectory != "" || hasEnabledLink(r, u.ID) || slices.ContainsFunc(r.FactorsOf(u.ID), isPasskey)
+}
