@@ -27,6 +27,8 @@ type ImportRequest struct {
 	// Whether to ignore the rate limit fields of the imported clients. Existing clients then keep their limits, and new clients get no
 	// limits of their own.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
+	// Set to true to give users only the roles in their rows, whatever KEYSTONE_IMPORT_DEFAULT_ROLE says.
+	ExactRoles bool `json:"exact_roles,omitempty"`
 	// Set to true to get the field `sign_ins` in the response.
 	CountSignIns bool `json:"count_sign_ins,omitempty"`
 	// Set this field if you import only some of the users or only some of their fields, for example from a CSV file.

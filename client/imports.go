@@ -20,6 +20,7 @@ func (c *Client) Import(ctx context.Context, r api.ImportRequest) (out api.Impor
 	if lacksDoubts(err) || lacksRefusedRows(err) { // an older node disables those whom it can't suspend
 		r.KeepFactorOwners = false
 		r.CountSignIns = false
+		r.ExactRoles = false
 		r.Users, r.RefusedUsers = withoutDoubts(r.Users), withoutDoubts(r.RefusedUsers)
 		err = c.call(ctx, http.MethodPost, base+"/admin/import", r, &out)
 	}
@@ -38,7 +39,7 @@ func lacksDoubts(err error) bool {
 		return false
 	}
 	path := refusal.Details[0].Field
-	return slices.Contains([]string{"keep_factor_owners", "count_sign_ins", "unreadable_fields", "suspended"}, path[strings.LastIndexByte(path, '.')+1:])
+	return slices.Contains([]string{"keep_factor_owners", "count_sign_ins", "exact_roles", "unreadable_fields", "suspended"}, path[strings.LastIndexByte(path, '.')+1:])
 }
 
 func withoutDoubts(users []api.ImportUser) []api.ImportUser {

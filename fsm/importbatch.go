@@ -41,6 +41,8 @@ type ImportBatch struct {
 	Blocked []BlockedAccount `cbor:"960,keyasint,omitempty"`
 	// StrictFactors changes iam.Import.StrictFactors.
 	StrictFactors *bool `cbor:"1270,keyasint,omitempty"`
+	// ExactRoles turns Settings.ImportDefaultRole off for this batch.
+	ExactRoles bool `cbor:"1271,keyasint,omitempty"`
 
 	// MostSuspended is the limit for ApplyBrake. 0 means iam.MostVanished.
 	MostSuspended int `cbor:"-"`
@@ -146,7 +148,7 @@ func (*ImportBatch) Kind() Kind { return kindImportBatch }
 func (*ImportBatch) Revokes() bool { return false }
 
 func (c *ImportBatch) needsVersion() uint64 {
-	if c.StrictFactors != nil || c.hasSuspensions() {
+	if c.StrictFactors != nil || c.ExactRoles || c.hasSuspensions() {
 		return iam.SuspensionsSince
 	}
 	if len(c.Blocked) > 0 || slices.ContainsFunc(c.Users, func(u ImportedUser) bool {

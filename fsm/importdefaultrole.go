@@ -29,7 +29,7 @@ func (b *importing) rolesForImported() *givenRoles {
 	given := &givenRoles{}
 	b.givenRoles = given
 	settings, _ := b.tx.Settings()
-	if !settings.ImportDefaultRole {
+	if !settings.ImportDefaultRole || b.batch.ExactRoles {
 		return given
 	}
 	role, _ := b.tx.RoleByName(settings.DefaultRole)

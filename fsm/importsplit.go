@@ -14,6 +14,7 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 	begin := func() {
 		size, rows = 0, 0
 		parts = append(parts, &ImportBatch{Source: c.Source, After: c.After, Cursor: c.After, OnConflict: c.OnConflict, Superusers: c.Superusers, KeepRates: c.KeepRates})
+		parts[len(parts)-1].ExactRoles = c.ExactRoles
 	}
 	begin()
 	next := func(row []byte) *ImportBatch {

@@ -8,19 +8,15 @@ import (
 	"github.com/keystone-auth/keystone/client"
 )
 
-// runBrake lets the cluster's brake judge a whole run. Otherwise the first batches would suspend users before a later one shows that
+// This file lets the cluster's brake judge a whole run. Otherwise the first batches would suspend users before a later one shows that
 // the source has a mistake. The source is read a second time only when a batch is about to suspend somebody.
-type runBrake struct {
-	source   *Source // nil for a file, which counts by itself
-	expected int     // users whom the run would suspend; 0 until they are counted
-}
 
 // announceSuspensions sets the request's ExpectedSuspensions.
 func (s *sender) announceSuspensions(ctx context.Context, r *api.ImportRequest) error {
-	if s.brake.source == nil || r.MostSuspended > s.o.MostSuspended { // see syncer.suspendMissing
+	if s.source == nil || r.MostSuspended > s.o.MostSuspended { // see syncer.suspendMissing
 		return nil
 	}
-	if s.brake.expected == 0 {
+	if s.expectedSuspensions == 0 {
 		inBatch, err := s.wouldSuspend(ctx, r)
 		if err != nil || inBatch == 0 {
 			return err
@@ -32,14 +28,14 @@ func (s *sender) announceSuspensions(ctx context.Context, r *api.ImportRequest) 
 		if s.o.SuspendMissing {
 			inSource += s.report.MissingUsers
 		}
-		s.brake.expected = max(inBatch, inSource)
+		s.expectedSuspensions = max(inBatch, inSource)
 	}
-	r.ExpectedSuspensions = s.brake.expected
+	r.ExpectedSuspensions = s.expectedSuspensions
 	return nil
 }
 
 func (s *sender) countSuspensions(ctx context.Context) (users int, err error) {
-	read := &reader{source: s.brake.source, rows: s.o.Batch, patience: s.o.Patience, say: s.o.Say}
+	read := &reader{source: s.source, rows: s.o.Batch, patience: s.o.Patience, say: s.o.Say}
 	defer read.disconnect(ctx)
 	t := read.source.tables[usersShape]
 	for after := ""; ; {

@@ -64,14 +64,13 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	s.named(o.Name)
 	o.RateLimits = o.RateLimits || s.exported
 	report := &Report{Source: o.Name, Database: s.Where(), DryRun: o.DryRun, Notes: []api.ImportNote{}, Reasons: []Reason{}, Tables: []Counts{}}
-	send := &sender{o: o, report: report, brake: runBrake{source: s}, waits: min(o.Patience, atFirst)}
+	send := &sender{o: o, report: report, source: s, waits: min(o.Patience, atFirst)}
 	from, err := send.begin(ctx)
 	if err != nil {
 		return report, err
 	}
 	send.waits = o.Patience
 	send.chooseFactorRule(s)
-	send.source = s
 	read := &reader{source: s, sessions: o.Sessions, dryRun: o.DryRun, divisible: o.OnConflict != api.ConflictFail, rows: o.Batch, patience: o.Patience, say: o.Say}
 	report.Outcome.StayedBehind = s.stayedBehind()
 	passed, err := read.passed(ctx, from)
@@ -130,11 +129,11 @@ type sender struct {
 	state  api.ImportState
 	report *Report
 	pace   pace
-	brake  runBrake
+	source *Source // nil for a file
+	// expectedSuspensions are those of the whole run; 0 until announceSuspensions has counted them.
+	expectedSuspensions int
 	// missing are the users to suspend at the end; see findMissing.
 	missing []string
-
-	source *Source // nil for a file
 
 	// See chooseFactorRule.
 	keepFactorOwners bool
@@ -239,6 +238,7 @@ func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	r.MostSuspended = max(r.MostSuspended, s.o.MostSuspended)
 	r.KeepFactorOwners = s.keepFactorOwners && len(r.Users) > 0
 	r.StrictFactors = s.strictFactors
+	r.ExactRoles = s.source != nil && s.source.exported && len(r.Users) > 0
 	if r.Cursor == r.After && !r.DryRun && len(r.BlockedUsers) == 0 {
 		return answer, nil // nothing but rows that cannot be represented, before the first id that can
 	}

@@ -181,7 +181,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 	o.Confirmed = maps.Clone(o.Confirmed)
 	y := &syncer{
 		source: s, o: o, retry: map[rowKey]bool{}, held: map[api.ImportDeleted]bool{}, imported: map[*tableSpec]int{},
-		send: &sender{o: o.Options, report: &Report{}, brake: runBrake{source: s}, waits: min(o.Patience, atFirst)},
+		send: &sender{o: o.Options, report: &Report{}, source: s, waits: min(o.Patience, atFirst)},
 		read: &reader{source: s, sessions: o.Sessions, keyed: true, rows: o.Batch, patience: o.Patience, say: o.Say},
 	}
 	err := y.begin(ctx)
@@ -220,7 +220,6 @@ func (y *syncer) begin(ctx context.Context) (err error) {
 
 func (y *syncer) run(ctx context.Context) error {
 	y.send.chooseFactorRule(y.source)
-	y.send.source = y.source
 	why := "you chose polling"
 	if y.o.Method != SyncPolling {
 		fresh, err := y.prepare(ctx)

@@ -31,7 +31,7 @@ func (y *syncer) copy(ctx context.Context) error {
 func (y *syncer) everything(ctx context.Context, from position) error {
 	y.read.disconnect(ctx)       // a snapshot of now
 	defer y.read.disconnect(ctx) // an open one would block migrations and vacuum at the source
-	y.send.brake.expected = 0
+	y.send.expectedSuspensions = 0
 	if err := y.reviewSource(ctx); err != nil {
 		return err
 	}

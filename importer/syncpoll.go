@@ -184,7 +184,7 @@ func (y *syncer) clock(ctx context.Context) (now time.Time, err error) {
 // but becomes visible only at commit. So polls overlap, and rows that were already sent are skipped.
 func (y *syncer) updated(ctx context.Context, since time.Time) error {
 	if y.status.get(time.Now()).AtBrake == 0 { // rows at the brake come with each poll, and are counted again with the next full one
-		y.send.brake.expected = 0
+		y.send.expectedSuspensions = 0
 	}
 	p, gone := &request{y: y}, map[*tableSpec][]string{}
 	for _, s := range sendOrder {

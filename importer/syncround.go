@@ -207,7 +207,7 @@ func (y *syncer) note(n api.ImportNote) error {
 // apply updates or deletes the given rows in the cluster to match a snapshot of the source.
 func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []rowKey) error {
 	y.read.names = map[*tableSpec]map[string]string{} // of this snapshot
-	y.send.brake.expected = 0
+	y.send.expectedSuspensions = 0
 	ids := map[*tableSpec][]string{}
 	for _, row := range rows {
 		ids[row.tableSpec] = append(ids[row.tableSpec], row.id)

@@ -43,6 +43,7 @@ func (s *Service) Import(ctx context.Context, t Target, batch *fsm.ImportBatch, 
 	}
 	var notes []fsm.ImportNote
 	if err := s.State.ReadLatest(ctx, func(r *store.Reader) error {
+		batch.ExactRoles = batch.ExactRoles && r.ActiveCommands() >= iam.SuspensionsSince
 		notes = batch.RefuseInvalid(r)
 		batch.ApplyBrake(r, s.Login.Now(), dryRun)
 		return nil

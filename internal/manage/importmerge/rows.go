@@ -47,6 +47,7 @@ func readImport(r api.ImportRequest, now iam.Time) *importIn {
 	in.batch.MostSuspended = r.MostSuspended
 	in.batch.ExpectedSuspensions = r.ExpectedSuspensions
 	in.batch.CountSignIns = r.CountSignIns
+	in.batch.ExactRoles = r.ExactRoles || r.Partial != nil // see completeUser
 	in.batch.StrictFactors = r.StrictFactors
 	in.batch.KeepRates = r.IgnoreRateLimits && len(r.Clients) > 0
 	for _, s := range r.Scopes {
