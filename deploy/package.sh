@@ -42,7 +42,9 @@ chmod -R u=rwX,go=rX "$root"
 if [ -n "${NFPM:-}" ]; then # for Red Hat, SUSE and their relatives
 	find "$root" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 	export ARCH="$arch" VERSION="$version" ROOT="$root"
-	"$NFPM" package --config deploy/rpm.yaml --packager rpm --target "$out" > /dev/null
+	"$NFPM" package --config deploy/rpm.yaml --packager rpm --target "$work" > /dev/null
+	rpm=$(basename "$work"/*.rpm)
+	mv "$work/$rpm" "$out/keystone-${rpm#keystone-auth-}" # scripts rely on the name of the file
 fi
 
 if ! command -v dpkg-deb > /dev/null; then
@@ -50,16 +52,20 @@ if ! command -v dpkg-deb > /dev/null; then
 	exit 0
 fi
 install -D -m 755 deploy/debian/postinst "$root/DEBIAN/postinst"
-install -m 755 deploy/debian/prerm "$root/DEBIAN/prerm"
+install -m 755 deploy/debian/preinst deploy/debian/prerm "$root/DEBIAN"
 # Debian wants a digit first, and sorts 1.0.0~rc1 before 1.0.0.
 deb=$(echo "$version" | sed -E 's/^v//; s/-/~/g; s/^([^0-9])/0~\1/')
+# Debian's package keystone is OpenStack's, and up to 0.5.0 ours had the same name. This package replaces every file of 0.5.0, so dpkg
+# forgets that package without running its prerm, which would disable the service.
 cat > "$root/DEBIAN/control" <<CONTROL
-Package: keystone
+Package: keystone-auth
 Version: $deb
 Architecture: $arch
 Maintainer: Keystone maintainers <maintainers@keystone-auth.example>
 Section: admin
 Priority: optional
+Replaces: keystone (<< 0.6~)
+Conflicts: keystone (>= 0.6~)
 Recommends: keepalived
 Installed-Size: $(find "$root" -type f -exec wc -c {} + | awk '$2 == "total" { n += $1 } END { print int(n / 1024) + 1 }')
 Description: authentication and authorization for services

@@ -1,5 +1,6 @@
 # The RPM package. nfpm fills in what is in ${…}, from deploy/package.sh.
-name: keystone
+name: keystone-auth
+replaces: ["keystone < 0.6"]
 arch: ${ARCH}
 version: ${VERSION}
 section: admin
@@ -23,6 +24,9 @@ contents:
   - {src: "${ROOT}/usr/share/fish/vendor_completions.d/keystone.fish", dst: /usr/share/fish/vendor_completions.d/keystone.fish, expand: true}
 rpm:
   buildhost: keystone # the same on every machine
+  scripts:
+    posttrans: deploy/rpm/posttrans
 scripts:
+  preinstall: deploy/rpm/preinstall
   postinstall: deploy/rpm/postinstall
   preremove: deploy/rpm/preremove

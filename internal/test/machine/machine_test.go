@@ -71,7 +71,7 @@ func TestMachine(t *testing.T) {
 		date --set @%d
 		eventually sign_in $shared ada
 		never_restarted
-		dpkg --remove keystone && test -s /var/lib/keystone/state.db
+		dpkg --remove keystone-auth && test -s /var/lib/keystone/state.db
 		! ip address | grep 10.0.2.10/`, time.Now().Unix()))
 }
 
@@ -99,6 +99,7 @@ func upgrade(g *guest) {
 		systemctl enable --now keystone && keystone health --wait 2m
 		echo $password | keystone admin create --username ada --email ada@example.org --password-file -
 		dpkg --install new.deb && sign_in $local ada
+		dpkg --purge keystone && systemctl is-enabled keystone
 		test /proc/$(systemctl show -P MainPID keystone)/exe -ef /usr/bin/keystone && never_restarted
 		! systemctl is-active keystone-address`)
 }
