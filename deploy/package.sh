@@ -53,6 +53,8 @@ if ! command -v dpkg-deb > /dev/null; then
 fi
 install -D -m 755 deploy/debian/postinst "$root/DEBIAN/postinst"
 install -m 755 deploy/debian/preinst deploy/debian/prerm "$root/DEBIAN"
+install -D -m 755 deploy/debian/motd "$root/etc/update-motd.d/60-keystone"
+echo /etc/update-motd.d/60-keystone > "$root/DEBIAN/conffiles"
 # Debian wants a digit first, and sorts 1.0.0~rc1 before 1.0.0.
 deb=$(echo "$version" | sed -E 's/^v//; s/-/~/g; s/^([^0-9])/0~\1/')
 # Debian's package keystone is OpenStack's, and up to 0.5.0 ours had the same name. This package replaces every file of 0.5.0, so dpkg
@@ -67,6 +69,7 @@ Priority: optional
 Replaces: keystone (<< 0.6~)
 Conflicts: keystone (>= 0.6~)
 Recommends: keepalived
+Suggests: chrony
 Installed-Size: $(find "$root" -type f -exec wc -c {} + | awk '$2 == "total" { n += $1 } END { print int(n / 1024) + 1 }')
 Description: authentication and authorization for services
  Logs users in, and issues and checks tokens, on a cluster of three nodes.

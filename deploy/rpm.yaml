@@ -7,6 +7,7 @@ section: admin
 maintainer: Keystone maintainers <maintainers@keystone-auth.example>
 license: MIT
 recommends: [keepalived]
+suggests: [chrony]
 description: |
   Authentication and authorization for services.
   Logs users in, and issues and checks tokens, on a cluster of three nodes.
@@ -14,6 +15,7 @@ description: |
 # Shared folders such as /usr/bin belong to other packages, so only ours are trees.
 contents:
   - {dst: /etc/keystone, type: dir}
+  - {src: deploy/rpm/profile.sh, dst: /etc/profile.d/keystone.sh, type: "config|noreplace", file_info: {mode: 0644}}
   - {src: "${ROOT}/usr/bin/keystone", dst: /usr/bin/keystone, expand: true}
   - {src: "${ROOT}/usr/lib/systemd/system/keystone.service", dst: /usr/lib/systemd/system/keystone.service, expand: true}
   - {src: "${ROOT}/usr/lib/systemd/system/keystone-address.service", dst: /usr/lib/systemd/system/keystone-address.service, expand: true}

@@ -32,7 +32,7 @@ const (
 		keystone version | grep -F " $NEW_VERSION "`
 )
 
-// TestPackageTakesOverFromItsOldName also fails if the package loses a file of 0.5.0: see Replaces in deploy/package.sh.
+// TestPackageTakesOverFromItsOldName includes a rollback. It also fails if the package loses a file of 0.5.0: see Replaces in deploy/package.sh.
 func TestPackageTakesOverFromItsOldName(t *testing.T) {
 	all := releases.All()
 	old := all[slices.IndexFunc(all, func(r releases.Release) bool { return r.Version == "0.5.0" })]
@@ -50,7 +50,11 @@ func TestPackageTakesOverFromItsOldName(t *testing.T) {
 			if dpkg --listfiles keystone; then exit 1; fi
 			apt-get --simulate dist-upgrade >plan
 			if grep -E '^(Inst|Remv) keystone' plan; then exit 1; fi
-			dpkg --purge keystone`,
+			dpkg --purge keystone` + checkNothingIsLost + `
+			dpkg --purge keystone-auth
+			dpkg --install old/*.deb
+			systemctl enable keystone
+			dpkg --install new.deb`,
 		"rpm": `rpm --install --nodeps old/*.rpm` + useOldPackage + `
 			rpm --upgrade --nodeps new.rpm
 			test "$(rpm --query --all --queryformat '%{NAME}' 'keystone*')" = keystone-auth`,
