@@ -153,11 +153,11 @@ check-artifacts: image ## Run three nodes each from tarball, packages, Compose f
 	NFPM=bin/nfpm deploy/package.sh $(VERSION) bin/dist
 	go test -vet=off -tags $(TAGS),artifacts -count=1 ./internal/test/artifacts -dist '$(CURDIR)/bin/dist' -release $(VERSION)
 
-check-machine: package ## Install, upgrade and reboot the package in a Debian guest under qemu; needs root on Debian for amd64
+check-machine: bundle ## Install, upgrade and reboot the package in a Debian guest under qemu; needs root on Debian for amd64
 	@$(NEED) mke2fs mmdebstrap qemu-system-x86_64 xzcat
 	internal/test/machine/guest.sh bin/guest
 	go test -vet=off -tags $(TAGS),machine -count=1 -timeout 90m -v ./internal/test/machine -image '$(CURDIR)/bin/guest' \
-	  -package '$(CURDIR)/bin/dist/keystone_$(subst -,~,$(VERSION))_amd64.deb' -baseline $(BASELINE)
+	  -bundle '$(CURDIR)/bin/dist/keystone-$(VERSION)-bundle.tar.gz' -baseline $(BASELINE)
 
 check-deploy: need-go ## Hold manifests and compose file against the types of Kubernetes and Compose, offline
 	go test -C deploy/tools -count=1 ./...
@@ -331,4 +331,4 @@ need-browser: need-node
 	npm ci --silent --no-audit --no-fund --prefix web/pages/check
 
 need-tools: need-cc need-node need-postgres ## Install every program that `make check` uses
-	@$(NEED) buildah caddy certutil chromedriver dpkg-deb etcd gitea helm ip iptables keepalived kube-apiserver ldapsearch linux-files nginx perl-ldap python3 radius-files rpm rsyslogd slapd ssh-keygen strace systemd-analyze traefik
+	@$(NEED) buildah caddy certutil chromedriver dpkg-deb etcd gitea helm ip iptables keepalived kube-apiserver ldapsearch linux-files nginx perl-ldap python3 radius-files rpm rsyslogd slapd ssh-keygen strace systemd-analyze test-chronyd traefik

@@ -130,6 +130,10 @@ type Node struct {
 	DamagedCopies []string `json:"damaged_copies,omitempty"`
 	// How the node erases deleted data. Absent if the node does not answer, or runs a release without compaction.
 	Compaction *Compaction `json:"compaction,omitzero"`
+	// The machine's part in the shared address. Absent if it has none, or if the node does not answer.
+	SharedAddress *SharedAddress `json:"shared_address,omitzero"`
+	// Present if the machine gets its time from the cluster, and the node answers.
+	LocalTime *LocalTime `json:"local_time,omitzero"`
 	// The first host name in the node's HTTPS certificate, apart from wildcards. Absent if the cluster's own authority issued the certificate.
 	CertificateName string `json:"certificate_name,omitempty"`
 	// The SHA-256 fingerprint of the node's HTTPS certificate, in hexadecimal. Absent if the cluster's own authority issued the certificate.

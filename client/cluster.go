@@ -30,6 +30,12 @@ func (c *Client) ConfirmDate(ctx context.Context, date string) (out api.Confirme
 	return out, err
 }
 
+// SetTime corrects the clocks of a cluster that keeps its own time. It works only over a node's Unix socket.
+func (c *Client) SetTime(ctx context.Context, now time.Time) (out api.CorrectedTime, err error) {
+	err = c.call(ctx, http.MethodPost, base+"/admin/cluster/set-time", api.SetTimeRequest{Time: now}, &out)
+	return out, err
+}
+
 // FinishUpgrade switches the cluster to the command version that its nodes hold back. There is no way back to the previous release afterward.
 func (c *Client) FinishUpgrade(ctx context.Context) (out api.FinishedUpgrade, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/admin/cluster/finish-upgrade", nil, &out)

@@ -75,6 +75,8 @@ type Config struct {
 	MinFree uint64
 	// Compaction returns what this node tells the others about its compactions. It must not block, and may be nil.
 	Compaction func() *api.Compaction
+	// Machine returns what this node tells the others about its machine. It must not block, and may be nil.
+	Machine func() MachineStatus
 	// StaleReads is how late an answer may be when nobody can be asked; 0: there is none then.
 	StaleReads time.Duration
 	// MaxClockJump is the largest jump ahead of the machine's clock that a running leader follows; 0: a day; negative: any.

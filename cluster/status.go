@@ -63,6 +63,13 @@ type NodeStatus struct {
 	SlowCallers []SlowCaller
 
 	Compaction *api.Compaction // nil: not known
+	Machine    MachineStatus
+}
+
+// MachineStatus is the condition of the services that keystone init has set up beside a node.
+type MachineStatus struct {
+	SharedAddress *api.SharedAddress `cbor:"1,keyasint,omitempty"`
+	LocalTime     *api.LocalTime     `cbor:"2,keyasint,omitempty"`
 }
 
 // SlowCaller is a caller with a cache lease that was late during the last ten minutes.
@@ -140,6 +147,7 @@ type report struct {
 	CertificateSHA256 string `cbor:"861,keyasint,omitempty"`
 
 	Compaction *api.Compaction `cbor:"920,keyasint,omitempty"` // see Config
+	Machine    MachineStatus   `cbor:"940,keyasint,omitempty"`
 }
 
 // statusPoller asks the members how they are.
@@ -174,6 +182,9 @@ func (s statusPoller) receive(_ context.Context, _ caller, request reportRequest
 	}
 	if n.config.Compaction != nil {
 		r.Compaction = n.config.Compaction()
+	}
+	if n.config.Machine != nil {
+		r.Machine = n.config.Machine()
 	}
 	if n.config.LDAPURLs != nil {
 		r.LDAPURLs = n.config.LDAPURLs()
@@ -268,6 +279,7 @@ func (s statusPoller) present(m raft.Server, r report) NodeStatus {
 		Commands: max(1, r.Commands), Format: max(1, r.Format), Trouble: r.Trouble, DamagedCopies: r.DamagedCopies, Compaction: r.Compaction,
 		OtherSettings: r.OtherSettings, HasLease: r.HasLease, DiskFree: r.DiskFree, StartedAt: r.StartedAt, HoldCommands: r.HoldCommands,
 		Callers: r.Callers, SlowCallers: r.SlowCallers, LDAPURLs: r.LDAPURLs, CertificateName: r.CertificateName, CertificateSHA256: r.CertificateSHA256,
+		Machine: r.Machine,
 	}
 	if len(r.Hash) == 0 {
 		return status

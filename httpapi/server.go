@@ -76,6 +76,8 @@ type Config struct {
 	Safekeeping  *admin.Safekeeping // nil: no record is kept
 	// ClusterListeners asks all nodes where they answer LDAP and RADIUS. Nil: nowhere.
 	ClusterListeners func(context.Context) api.ClusterListeners
+	// SetTime corrects the clocks of all machines. Nil: there are none.
+	SetTime func(context.Context, fsm.Origin, time.Time) (api.CorrectedTime, error)
 	// Compact has all nodes erase deleted data from their files. Nil: there are no nodes.
 	Compact func(context.Context, fsm.Origin, api.CompactRequest) (api.CompactionStarted, error)
 	// DisconnectDevices ends the RADIUS connections of a user, or through a client, whose access ended at that log index. Nil: there are none.
@@ -129,7 +131,7 @@ func (c Config) routes() []engine.Route {
 	people := &account.API{State: c.State, Accounts: c.Site.Accounts, OAuth: c.OAuth, SignIn: c.Site.SignIn, Store: c.Store}
 	admins := &admin.API{
 		State: c.State, Login: c.Login, Accounts: c.Site.Accounts, OAuth: c.OAuth, SignIn: c.Site.SignIn, Audit: c.Audit, View: c.View, Store: c.Store, Resources: c.Resources, Cluster: c.Cluster, Streams: c.Streams,
-		Center: c.Center, Follower: c.Follower, Authority: c.Site.Authority, SSH: c.SSH, DisconnectDevices: c.DisconnectDevices, ClusterListeners: c.ClusterListeners, Compact: c.Compact,
+		Center: c.Center, Follower: c.Follower, Authority: c.Site.Authority, SSH: c.SSH, DisconnectDevices: c.DisconnectDevices, ClusterListeners: c.ClusterListeners, Compact: c.Compact, SetTime: c.SetTime,
 		Backup: c.Backup, CopyLog: c.CopyLog, Stated: c.Stated, Local: c.Local, ProbeBackups: c.ProbeBackups, Safekeeping: c.Safekeeping, Logger: c.Logger, Node: c.Node, Version: c.Version, Started: time.Now(),
 		Attention: c.Attention,
 	}

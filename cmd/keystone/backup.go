@@ -327,12 +327,13 @@ check who made the backup, so restore only backups that you trust.`,
 	addResetDatesFlag(cmd, &options.ResetFutureDates)
 	cmd.Flags().BoolVar(&options.NewCluster, "force-new-cluster", false, "restore as a separate cluster with a new ID. Needed if the backup was made with another cluster secret")
 	cmd.Flags().String("shared-address", "", "with --kit: the shared address in the new network, such as 10.0.0.10/24, or none (default: as in the kit)")
+	cmd.Flags().String("time", "", "with --kit: local or system, as for keystone init (default: as in the kit)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmd.Flags().Changed("kit") && !options.NewCluster {
 			return restoreWithKit(cmd, args[0], &k, options)
 		}
-		if cmd.Flags().Changed("shared-address") {
-			return cli.BadValue("shared-address", "needs --kit, and can't be combined with --force-new-cluster")
+		if flag := changedKitFlag(cmd); flag != "" {
+			return cli.BadValue(flag, "needs --kit, and can't be combined with --force-new-cluster")
 		}
 		c, err := config.OfNode(cmd.Flags())
 		if err != nil {

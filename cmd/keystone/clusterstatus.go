@@ -21,6 +21,7 @@ import (
 func clusterCommand() *cobra.Command {
 	return cli.Group("cluster", "Show and manage the cluster",
 		clusterStatusCommand(), clusterJoinCommand(), clusterRemoveCommand(), clusterTransferCommand(), clusterPromoteCommand(), clusterDemoteCommand(), clusterCompactCommand(),
+		clusterRenumberCommand(), clusterSetTimeCommand(),
 		clusterRecoverCommand(), clusterConfirmDateCommand(), clusterRepairClockCommand(), clusterRevokeAllCommand(), rekeycmd.Command())
 }
 
@@ -132,10 +133,39 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 		return err
 	}
 	if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
+		tellMachines(cmd, status.Nodes)
 		tellOtherSettings(cmd, status.Nodes)
 		tellCallers(cmd, status.Nodes)
 	}
 	return nil
+}
+
+// tellMachines says who has the shared address, and what is wrong with keepalived and chrony.
+func tellMachines(cmd *cobra.Command, nodes []api.Node) {
+	out := cmd.OutOrStdout()
+	var configured, held bool
+	for _, n := range nodes {
+		if shared := n.SharedAddress; shared != nil {
+			configured = true
+			if shared.Held {
+				held = true
+				fmt.Fprintf(out, "The node %q has the shared address %s.\n", n.Name, shared.Address)
+			}
+			if shared.Problem != "" {
+				fmt.Fprintf(out, "On the node %q, %s.\n", n.Name, shared.Problem)
+			}
+		}
+		switch {
+		case n.LocalTime == nil:
+		case n.LocalTime.Problem != "":
+			fmt.Fprintf(out, "On the node %q, %s.\n", n.Name, n.LocalTime.Problem)
+		case !n.LocalTime.Agreed:
+			fmt.Fprintf(out, "The node %q can't tell yet which clock is right. If that lasts a minute, start the missing nodes, or run keystone cluster set-time.\n", n.Name)
+		}
+	}
+	if configured && !held {
+		fmt.Fprintln(out, "No reachable node has the shared address.")
+	}
 }
 
 // tellCallers says how many services cache token checks at each node, and names those that delay revocations.

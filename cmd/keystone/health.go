@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // healthPause is the time between two questions of keystone health --wait.
@@ -18,6 +21,8 @@ const healthPause = 250 * time.Millisecond
 func healthCommand() *cobra.Command {
 	var url string
 	var wait time.Duration
+	var live bool
+	var port uint16
 	cmd := &cobra.Command{
 		Use:   "health",
 		Short: "Check whether a node is ready; the exit code is 0 if it is",
@@ -33,10 +38,16 @@ func healthCommand() *cobra.Command {
 	notice := cmd.Flags().Bool("notice", false, "for a shell login: print the serious findings of all nodes, or nothing if there are none, and always exit with 0")
 	cmd.MarkFlagsMutuallyExclusive("notice", "url")
 	cmd.MarkFlagsMutuallyExclusive("notice", "wait")
+	cmd.Flags().BoolVar(&live, "live", false, "succeed if the node answers, even if it is not ready")
+	cmd.Flags().Uint16Var(&port, "fallback-port", 0, "port of the API on 127.0.0.1, to ask if the node's socket can't be used; for keepalived")
 	operator.CAFlag(cmd)
 	check := func() error {
 		ask := func(ctx context.Context, c *client.Client) error {
 			h, err := c.Health(ctx)
+			if live && client.CodeOf(err) == string(iam.TemporarilyUnavailable) {
+				fmt.Fprintln(cmd.OutOrStdout(), "The node is running, but not ready.")
+				return nil
+			}
 			if err != nil {
 				return err
 			}
@@ -44,7 +55,11 @@ func healthCommand() *cobra.Command {
 			return nil
 		}
 		if url == "" {
-			return operator.OverSocket(cmd, ask)
+			err := operator.OverSocket(cmd, ask)
+			if unanswered := err != nil && client.CodeOf(err) == ""; unanswered && port != 0 && healthyAtPort(cmd.Context(), port, live) {
+				return nil
+			}
+			return err
 		}
 		c, err := operator.NodeElsewhere(cmd, url)
 		if err != nil {
@@ -66,4 +81,25 @@ func healthCommand() *cobra.Command {
 		}
 	}
 	return cmd
+}
+
+// healthyAtPort is for a confined keepalived, which runs as root but may not enter the node's data folder.
+func healthyAtPort(ctx context.Context, port uint16, live bool) bool {
+	path := "/health/ready"
+	if live {
+		path = "/health/live"
+	}
+	transport := &http.Transport{
+		DisableKeepAlives: true,
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // nothing secret is sent, and only over loopback
+	}
+	web := http.Client{Transport: transport, Timeout: 2 * time.Second}
+	for _, scheme := range []string{"https", "http"} {
+		request, _ := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("%s://127.0.0.1:%d%s", scheme, port, path), nil) // the URL is valid
+		if answer, err := web.Do(request); err == nil {
+			_ = answer.Body.Close()
+			return answer.StatusCode == http.StatusOK
+		}
+	}
+	return false
 }

@@ -48,6 +48,10 @@ type firstSteps struct {
 	keepalived                        string // the configuration for the shared address
 	offline                           bool   // the machine has no address, so the cluster port is on loopback
 
+	timeSource      string // --time
+	chrony          machine.Chrony
+	chronyRestarted bool
+
 	links func() ([]machine.Link, error) // lists the network interfaces
 	old   *oldenv.Service                // of --from-env, or nil
 }
@@ -58,8 +62,8 @@ func initCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Prepare this machine to start a new cluster or to join a cluster",
-		Long: `Creates the configuration and the cluster secret of this machine, and prints what to do next. Existing files are
-never overwritten.
+		Long: `Creates the configuration and the cluster secret of this machine, and prints what to do next. An existing
+configuration or secret is never replaced.
 
 Without --join, this command creates a new cluster, and prints a command line to run on the other machines. The printed
 line contains the cluster secret, and passes the secret on standard input to keep it out of the list of processes. The
@@ -73,13 +77,17 @@ keepalived keeps one IP address on a machine whose node is ready. With either fl
 the port of the public URL. The printed line passes both flags on to the other machines. If the node already has its
 configuration, pass only --shared-address: the command then creates only keepalived.conf.
 
+With --time local, the machines need no time server: the nodes agree on the time, and chrony sets the clocks. The command
+replaces chrony's configuration, keeps a copy, and restarts chrony. It refuses a machine that has a time server. The
+printed line passes the flag on. To switch a node that already has its configuration, pass only --time.
+
 By default, the node is named after the machine, and only programs on this machine can reach its API. The command
 detects the address at which the other nodes can reach this node. The command normally creates the files in the current
 folder. If you are root and the folder /etc/keystone exists, the command uses the paths that the systemd service
 expects.`,
 		Example: `  keystone init
   keystone init --public-url https://auth.example.com
-  keystone init --public-url https://auth.example.com --tls auto --shared-address 10.0.0.10/24
+  keystone init --public-url https://auth.example.com --tls auto --shared-address 10.0.0.10/24 --time local
   keystone init --name a --cluster 10.0.0.7:7400 --http 10.0.0.7:8000 --tls-cert tls.crt --tls-key tls.key
   keystone init --from-env .env
   keystone init --join 10.0.0.7:7400 < cluster-secret`,
@@ -92,6 +100,7 @@ expects.`,
 	f.StringVar(&s.url, "public-url", "", "URL at which browsers and services will reach the new cluster, such as https://auth.example.com")
 	f.StringVar(&s.tlsMode, "tls", "", "auto: serve HTTPS with certificates that the cluster issues and renews")
 	f.StringVar(&s.sharedText, "shared-address", "", "unused IP address in the nodes' network, such as 10.0.0.10/24, that moves to another machine if one fails; needs keepalived")
+	f.StringVar(&s.timeSource, "time", timeSystem, "local: keep the clocks in step without a time server, which needs chrony; system: leave the clock to this machine's time service")
 	f.StringVar(&s.tls.CertFile, "tls-cert", "", "file with the TLS certificate of the API, if you use your own certificate")
 	f.StringVar(&s.tls.KeyFile, "tls-key", "", "file with the private key of the TLS certificate")
 	f.BoolVar(&s.insecure, "http-insecure", false, "let other machines reach the API without TLS; use this if a proxy in front of the node terminates TLS")
@@ -117,11 +126,12 @@ func (s *firstSteps) run(cmd *cobra.Command) error {
 	if err := s.chooseConfigFile(); err != nil {
 		return err
 	}
-	if s.onlyAddsSharedAddress(cmd.Flags()) {
-		return s.addSharedAddress(cmd.OutOrStdout())
+	if s.changesConfiguredNode(cmd.Flags()) {
+		return s.changeConfiguredNode(cmd)
 	}
 	for _, step := range []func(*cobra.Command) error{
-		s.readOldService, s.places, s.chooseHTTP, s.planSharedAddress, s.identity, s.completeAddresses, s.secret, s.meet, s.checkPorts, s.refuseSecondCluster, s.make,
+		s.readOldService, s.places, s.chooseHTTP, s.planSharedAddress, s.planTime, s.identity, s.completeAddresses, s.secret, s.meet,
+		s.checkPorts, s.refuseSecondCluster, s.make, s.setUpChrony,
 	} {
 		if err := step(cmd); err != nil {
 			return err
@@ -336,7 +346,7 @@ func (s *firstSteps) among(members []cluster.Peer) error {
 			s.join = append(s.join, m.Address)
 		}
 	}
-	return nil
+	return s.refuseNodeAddress()
 }
 
 // make makes the files, the configuration last. After an error there is none of them.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/ops/certs"
 )
@@ -30,7 +31,7 @@ func (s *firstSteps) yaml(more string) string {
 keystone_name: %s
 
 # The address at which the other nodes reach this node, over TCP and UDP. This traffic is encrypted. If the address
-# changes, correct it here and restart the node.
+# changes, run "keystone cluster renumber".
 keystone_cluster: %s
 
 # %s
@@ -55,7 +56,7 @@ keystone_daily_backup_dir: %s
 #allowed_origins: [https://app.example.com]
 #keystone_smtp_host: mail.example.com
 #keystone_smtp_from: auth@example.com
-`, strconv.Quote(s.name), strconv.Quote(s.cluster), why, strings.Join(quoted(join), ", "), strconv.Quote(s.http), s.yamlTLS(), strconv.Quote(s.data), strconv.Quote(s.secretFile), strconv.Quote(s.dailyBackups()), more)
+`, strconv.Quote(s.name), strconv.Quote(s.cluster), why, strings.Join(quoted(join), ", "), strconv.Quote(s.http), s.yamlTLS(), strconv.Quote(s.data), strconv.Quote(s.secretFile), strconv.Quote(s.dailyBackups()), s.yamlTime()+more)
 }
 
 // dailyBackups lies beside the data folder, so that the backups stay when somebody empties that folder.
@@ -115,6 +116,7 @@ func (s *firstSteps) tell(out io.Writer) {
 	}
 	fmt.Fprintf(out, " for the node %s.\n\n", s.name)
 	s.tellKeepalived(out)
+	s.tellTime(out)
 	s.tellOldService(out)
 	fmt.Fprintf(out, "Start the node:\n\n  %s\n\n", s.start())
 	if len(s.join) > 0 {
@@ -129,7 +131,7 @@ func (s *firstSteps) tell(out io.Writer) {
 		fmt.Fprintf(out, "This machine has no network address. Before you add nodes, put its address into keystone_cluster and keystone_join in\n%s, and restart the node. Then run \"keystone cluster join-command\".\n\n", s.config)
 	} else {
 		fmt.Fprintf(out, "To add more nodes, run the command below on each of the other machines. Then follow the instructions that it prints.\nThe command contains the cluster secret. Copy the leading space too, so that most shells do not save the command\nin their history:\n\n%s\n\n",
-			joinLine(s.secrets, []string{s.cluster}, likewise(s.cluster, s.http, s.tls, s.insecure, s.sharedText)))
+			joinLine(s.secrets, []string{s.cluster}, likewise(s.cluster, s.http, s.tls, s.insecure, s.sharedText)+timeFlag(s.timeSource == timeLocal)))
 	}
 	fmt.Fprintf(out, "Create an administrator, and check the nodes:\n\n  keystone admin create%s --username ada --email ada@example.org\n  keystone cluster status%s\n", s.dataFlag(), s.dataFlag())
 	fmt.Fprintf(out, "\nEach node makes a backup every day. To restore one after the loss of all machines, you need a recovery kit:\n\n  keystone recovery-kit create%s /media/stick/keystone.kit\n", s.configFlag())
@@ -220,6 +222,11 @@ func likewise(cluster, http string, tls certs.Config, insecure bool, shared stri
 		flags += " --shared-address " + word(shared)
 	}
 	return flags
+}
+
+// joinFlags are the choices of a configured node that a joining machine inherits.
+func joinFlags(c config.Config) string {
+	return likewise(c.Node.Advertise, c.Node.HTTP, c.Node.TLS, c.Insecure, machine.ConfiguredSharedAddress(c.File)) + timeFlag(c.Node.LocalTime != "")
 }
 
 // joinLine is what is pasted on a machine that is to join. echo is part of every shell, and so not a process in

@@ -24,7 +24,8 @@ const credentialsDropIn = "/etc/systemd/system/keystone.service.d/old-service.co
 // initFlagOf names the flags of keystone init that stand for settings.
 var initFlagOf = map[string]string{
 	"KEYSTONE_NAME": "name", "KEYSTONE_CLUSTER": "cluster", "KEYSTONE_HTTP": "http", "KEYSTONE_DATA": "data", "KEYSTONE_PUBLIC_URL": "public-url",
-	"KEYSTONE_TLS": "tls", "KEYSTONE_TLS_CERT": "tls-cert", "KEYSTONE_TLS_KEY": "tls-key", "KEYSTONE_HTTP_INSECURE": "http-insecure",
+	"KEYSTONE_TIME": "time",
+	"KEYSTONE_TLS":  "tls", "KEYSTONE_TLS_CERT": "tls-cert", "KEYSTONE_TLS_KEY": "tls-key", "KEYSTONE_HTTP_INSECURE": "http-insecure",
 }
 
 // readOldService reads the file of --from-env. Flags override it.

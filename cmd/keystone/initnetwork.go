@@ -67,10 +67,19 @@ func (s *firstSteps) planSharedAddress(cmd *cobra.Command) error {
 
 // prepareKeepalived reads --shared-address, and prepares keepalived's configuration.
 func (s *firstSteps) prepareKeepalived() error {
+	file := machine.KeepalivedFile(s.config)
+	if _, err := os.Lstat(file); err == nil {
+		return fmt.Errorf("%s already exists: change it with keystone cluster renumber, move it away, or leave out --shared-address to keep using it; nothing was changed", file)
+	}
+	return s.composeKeepalived()
+}
+
+func (s *firstSteps) composeKeepalived() error {
 	links, err := s.links()
 	if err != nil {
 		return err
 	}
+	links = machine.WithoutAddress(links, machine.ConfiguredSharedAddress(s.config))
 	if s.shared, err = machine.ParseSharedAddress(s.sharedText, links); err != nil {
 		return cli.BadValue("shared-address", "%v", err)
 	}
@@ -81,16 +90,27 @@ func (s *firstSteps) prepareKeepalived() error {
 	if !isWildcard(s.http) {
 		return cli.BadValue("http", "must be only a port, such as :443, so that the API also answers at the shared address")
 	}
-	file := machine.KeepalivedFile(s.config)
-	if _, err := os.Lstat(file); err == nil {
-		return fmt.Errorf("%s already exists: move it away, or leave out --shared-address to keep using it; nothing was changed", file)
+	if err := s.refuseNodeAddress(); err != nil {
+		return err
 	}
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	s.keepalived, err = s.shared.KeepalivedConfig(program, s.data)
+	check := machine.HealthCheck{Program: program, Data: s.data, Port: portOf(s.http)}
+	s.keepalived, err = s.shared.KeepalivedConfig(check, s.config)
 	return err
+}
+
+// refuseNodeAddress compares the shared address with all nodes that are known so far.
+func (s *firstSteps) refuseNodeAddress() error {
+	if s.sharedText == "" {
+		return nil
+	}
+	if err := s.shared.CheckNotAmong(s.join); err != nil {
+		return cli.BadValue("shared-address", "%v", err)
+	}
+	return nil
 }
 
 func isWildcard(address string) bool {

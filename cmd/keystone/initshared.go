@@ -1,39 +1,102 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
+	"github.com/keystone-auth/keystone/internal/node"
 )
 
-// onlyAddsSharedAddress tells whether the node has its configuration, and no flag asks for a change to that file.
-func (s *firstSteps) onlyAddsSharedAddress(flags *pflag.FlagSet) bool {
-	only := flags.Changed("shared-address")
-	flags.Visit(func(flag *pflag.Flag) { only = only && (flag.Name == "shared-address" || flag.Name == "config") })
+// changesConfiguredNode tells whether the node has its configuration, and all flags are of those that can be added later.
+func (s *firstSteps) changesConfiguredNode(flags *pflag.FlagSet) bool {
+	only := flags.Changed("shared-address") || flags.Changed("time")
+	flags.Visit(func(flag *pflag.Flag) {
+		only = only && slices.Contains([]string{"shared-address", "time", "config"}, flag.Name)
+	})
 	_, err := os.Stat(s.config)
 	return only && err == nil
 }
 
+func (s *firstSteps) changeConfiguredNode(cmd *cobra.Command) error {
+	err := s.planTime(cmd)
+	if err == nil && cmd.Flags().Changed("shared-address") {
+		err = s.addSharedAddress(cmd.Context(), cmd.OutOrStdout())
+	}
+	if err == nil && cmd.Flags().Changed("time") {
+		err = s.changeTimeSource(cmd)
+	}
+	return err
+}
+
+// describeNode takes what keepalived's configuration needs from that of the node.
+func (s *firstSteps) describeNode(c config.Config) (err error) {
+	s.http = c.Node.HTTP
+	if s.join = machine.MemberAddresses(c.Node.DataDir); len(s.join) == 0 {
+		s.join = c.Node.Join
+	}
+	s.data, err = filepath.Abs(c.Node.DataDir)
+	return err
+}
+
+func (s *firstSteps) checkListensEverywhere() error {
+	if isWildcard(s.http) {
+		return nil
+	}
+	return fmt.Errorf("the API listens only on %s, so it would not answer at the shared address. In %s, set keystone_http to a port such as \":443\". "+
+		"If the node has no TLS yet, also set keystone_tls to auto. Then restart the node, and run this command again", s.http, s.config)
+}
+
+// refuseForeignAddress protects a router or a printer.
+func (s *firstSteps) refuseForeignAddress(ctx context.Context) error {
+	if !s.clusterMayHoldAddress(ctx) && s.shared.Answers(ctx, portOf(s.http)) {
+		return cli.BadValue("shared-address", "must be an unused address, but another machine answers at %s", s.shared.Prefix.Addr())
+	}
+	return nil
+}
+
+// clusterMayHoldAddress is false only if all members say that this is not their shared address.
+func (s *firstSteps) clusterMayHoldAddress(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	c, err := client.New("unix:" + node.Socket(s.data))
+	if err != nil {
+		return true
+	}
+	defer c.Close()
+	status, err := c.Cluster(ctx)
+	return err != nil || status.Mixed || len(status.Nodes) == 0 || slices.ContainsFunc(status.Nodes, func(n api.Node) bool {
+		return n.State != "alive" || (n.SharedAddress != nil && n.SharedAddress.Address == s.shared.Prefix.Addr().String())
+	})
+}
+
 // addSharedAddress writes keepalived's configuration beside that of a node, which may be running.
-func (s *firstSteps) addSharedAddress(out io.Writer) error {
+func (s *firstSteps) addSharedAddress(ctx context.Context, out io.Writer) error {
 	c, err := config.Load(new(pflag.FlagSet), append(os.Environ(), config.FileVariable+"="+s.config))
 	if err != nil {
 		return err
 	}
-	if s.http = c.Node.HTTP; !isWildcard(s.http) {
-		return fmt.Errorf("the API listens only on %s, so it would not answer at the shared address. In %s, set keystone_http to a port such as \":443\". "+
-			"If the node has no TLS yet, also set keystone_tls to auto. Then restart the node, and run this command again", s.http, s.config)
+	if err := s.describeNode(c); err != nil {
+		return err
 	}
-	if s.data, err = filepath.Abs(c.Node.DataDir); err != nil {
+	if err := s.checkListensEverywhere(); err != nil {
 		return err
 	}
 	if err := s.prepareKeepalived(); err != nil {
+		return err
+	}
+	if err := s.refuseForeignAddress(ctx); err != nil {
 		return err
 	}
 	file := machine.KeepalivedFile(s.config)

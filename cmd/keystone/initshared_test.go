@@ -21,7 +21,7 @@ func TestSharedAddressForConfiguredNode(t *testing.T) {
 		s := firstSteps{config: file, sharedText: address, links: func() ([]machine.Link, error) {
 			return []machine.Link{{Name: "eth7", Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.7/24")}}}, nil
 		}}
-		return s.addSharedAddress(io.Discard)
+		return s.addSharedAddress(t.Context(), io.Discard)
 	}
 	if err := add("192.0.2.10"); err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
-	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node"
@@ -54,7 +53,7 @@ secret. The printed line starts with a space, so most shells don't save the line
 			if len(addresses) == 0 {
 				return errors.New("no node of the cluster answers: see keystone cluster status")
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), joinLine(secrets, addresses, likewise(c.Node.Advertise, c.Node.HTTP, c.Node.TLS, c.Insecure, machine.ConfiguredSharedAddress(c.File))))
+			fmt.Fprintln(cmd.OutOrStdout(), joinLine(secrets, addresses, joinFlags(c)))
 			return nil
 		})
 	}

@@ -71,7 +71,7 @@ func restoreWithKit(cmd *cobra.Command, file string, k *keyFlags, options node.R
 	}
 	node.RestoreDone(c.Node.DataDir)
 	defer r.tellNextSteps(cmd, c)
-	return printRestoredData(cmd, c, out)
+	return errors.Join(printRestoredData(cmd, c, out), r.setUpChrony(cmd))
 }
 
 // withNewFiles creates files and calls use. After an error, it removes the files that it has created.
@@ -118,18 +118,28 @@ func (r *kitRestore) plan(cmd *cobra.Command) error {
 		return err
 	}
 	if _, err := os.Lstat(r.config); err == nil {
-		if cmd.Flags().Changed("shared-address") {
-			return cli.BadValue("shared-address", "is for a new configuration, but %s already exists: move that file aside first", r.config)
+		if flag := changedKitFlag(cmd); flag != "" {
+			return cli.BadValue(flag, "is for a new configuration, but %s already exists: move that file aside first", r.config)
 		}
 		return nil
 	}
-	for _, step := range []func(*cobra.Command) error{r.takeChoices, r.places, r.takeSharedAddress, r.identity, r.takeAddresses, r.checkPorts, r.refuseLivingCluster} {
+	for _, step := range []func(*cobra.Command) error{r.takeChoices, r.places, r.takeSharedAddress, r.planTime, r.identity, r.takeAddresses, r.checkPorts, r.refuseLivingCluster} {
 		if err := step(cmd); err != nil {
 			return err
 		}
 	}
 	r.planFiles(cmd)
 	return nil
+}
+
+// changedKitFlag names a given flag that applies only to a configuration from a kit.
+func changedKitFlag(cmd *cobra.Command) string {
+	for _, flag := range []string{"shared-address", "time"} {
+		if cmd.Flags().Changed(flag) {
+			return flag
+		}
+	}
+	return ""
 }
 
 // take removes a setting from those that are left, and returns its value.
@@ -157,6 +167,8 @@ func (r *kitRestore) takeChoices(cmd *cobra.Command) error {
 	r.data = r.take("KEYSTONE_DATA")
 	r.cluster = strings.TrimPrefix(r.take("KEYSTONE_CLUSTER"), ownHost)
 	r.http = r.settings["KEYSTONE_HTTP"]
+	timeSource, _ := cmd.Flags().GetString("time")
+	r.timeSource = cmp.Or(timeSource, r.take("KEYSTONE_TIME"), timeSystem)
 	return nil
 }
 
@@ -254,13 +266,14 @@ func (r *kitRestore) tellNextSteps(cmd *cobra.Command, c config.Config) {
 		}
 		fmt.Fprintln(out)
 		r.tellKeepalived(out)
+		r.tellTime(out)
 		fmt.Fprintf(out, "Start the node:\n\n  %s\n\n", r.start())
 		r.tellUnapplied(out)
 	}
 	if c.Node.Advertise == "" {
 		return
 	}
-	flags := likewise(c.Node.Advertise, c.Node.HTTP, c.Node.TLS, c.Insecure, machine.ConfiguredSharedAddress(c.File))
+	flags := joinFlags(c)
 	fmt.Fprintf(out, "Then run this command on each of the other machines. It contains the cluster secret, so copy the leading space too:\n\n%s\n\n",
 		joinLine([]secret.ClusterSecret{r.kit.Secret}, []string{c.Node.Advertise}, flags))
 	if len(r.carried) > 0 {

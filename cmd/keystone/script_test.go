@@ -24,7 +24,7 @@ import (
 
 // TestMain lets the test binary be the program, for scripts and for keystone dev, which starts itself.
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"keystone": main})
+	testscript.Main(m, map[string]func(){"keystone": main, "serve-by-chrony": serveByChrony})
 }
 
 // within bounds every wait of the tests: long enough for a busy machine, so that only a real fault

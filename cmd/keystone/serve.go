@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
@@ -76,6 +77,7 @@ func serve(ctx context.Context, c config.Config, queue *logqueue.Queue) error {
 		log.Warn(line)
 	}
 	c.Node.Logger, c.Node.Version = log, programVersion()
+	c.Node.SharedAddress = func() *api.SharedAddress { return machine.SharedAddressStatus(c.File) }
 	c.Node.Hasher.Program = hashProgram
 	room := config.MemoryOf(c.Memory, "/").SharedBy(c.NodesOnMachine)
 	room.ShareOut(&c.Node)

@@ -94,7 +94,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The clock of {{ $labels.instance }} differs from the other nodes by {{ $value | humanizeDuration }}.
-          description: At two seconds, the node refuses requests. Synchronize the clocks. Without a time server, use Keystone's configuration for chrony.
+          description: At two seconds, the node refuses requests. Synchronize the clocks. Without a time server, run keystone init --time local on every machine.
       - alert: KeystoneRenewalDue
         expr: min by (job, kind) (keystone_renewal_expiry_seconds{kind!~"personal_key|device_password"} > 0)
         for: 1h

@@ -71,6 +71,8 @@ type API struct {
 	Safekeeping  *Safekeeping // nil: no record is kept
 	// ClusterListeners asks all nodes where they answer LDAP and RADIUS. Nil: nowhere.
 	ClusterListeners func(context.Context) api.ClusterListeners
+	// SetTime corrects the clocks of all machines. Nil: there are none.
+	SetTime func(context.Context, fsm.Origin, time.Time) (api.CorrectedTime, error)
 	// Compact has all nodes erase deleted data from their files. Nil: there are no nodes.
 	Compact func(context.Context, fsm.Origin, api.CompactRequest) (api.CompactionStarted, error)
 	// DisconnectDevices ends the RADIUS connections of a user, or through a client, whose access ended at that log index. Nil: there are none.

@@ -70,6 +70,14 @@ func (a *API) clusterRoutes() []engine.Route {
 			},
 		},
 		{
+			Method: "POST", Path: "/cluster/set-time", Handle: engine.Handle(a.setTime), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BeforeReady: true, Timeout: engine.KeyTimeout,
+			Doc: engine.Doc{
+				Tag: "Cluster", Summary: "Correct the clocks", ID: "setTime", Success: "The machines' clocks follow within seconds.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
+				Text: "The command `keystone cluster set-time` uses this endpoint, through the Unix socket on a node's machine. " +
+					"Access tokens are refused, because the time decides when they expire. All nodes must have `KEYSTONE_TIME=local`.",
+			},
+		},
+		{
 			Method: "POST", Path: "/cluster/compact", Handle: engine.Handle(a.compact), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Timeout: engine.KeyTimeout,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Erase deleted data from the nodes' files", ID: "compact", Success: "The compaction has started.", Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
@@ -101,6 +109,13 @@ func (a *API) confirmDate(ctx context.Context, x *engine.Exchange, r api.Confirm
 	result, err := a.State.Propose(ctx, x.Origin(), &fsm.ConfirmDate{Day: iam.TimeOf(day)})
 	x.Reflects(result.Index)
 	return api.ConfirmedDate{Time: x.Now.Std()}, err
+}
+
+func (a *API) setTime(ctx context.Context, x *engine.Exchange, r api.SetTimeRequest) (api.CorrectedTime, error) {
+	if !x.Operator || a.SetTime == nil {
+		return api.CorrectedTime{}, iam.Errorf(iam.Forbidden, "The time can't be set with an access token. Run keystone cluster set-time on a machine that runs a Keystone node.")
+	}
+	return a.SetTime(ctx, x.Origin(), r.Time)
 }
 
 func (a *API) compact(ctx context.Context, x *engine.Exchange, r api.CompactRequest) (api.CompactionStarted, error) {

@@ -27,7 +27,7 @@ var routeEffects = map[iam.Effect][]string{
 		"POST /providers/{id}/test", "POST /webhooks/{id}/test",
 		// These keep the cluster running. The caller sees none of the new keys.
 		"POST /cluster/nodes/{id}/promote", "POST /cluster/nodes/{id}/demote", "POST /cluster/transfer",
-		"POST /cluster/confirm-date", "POST /cluster/compact", "POST /cluster/finish-upgrade", "POST /backup/saved",
+		"POST /cluster/confirm-date", "POST /cluster/set-time", "POST /cluster/compact", "POST /cluster/finish-upgrade", "POST /backup/saved",
 		"POST /keys/rotate", "POST /saml/rotate", "POST /site-key/rotate", "POST /listeners/replace-authority", "POST /ssh-authority/replace",
 		"PUT /look", "DELETE /imports/{id}", "POST /webhooks/{id}/replay", "DELETE /site-profiles/{id}",
 		// These carry what the center has decided or allowed.

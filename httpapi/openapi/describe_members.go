@@ -108,6 +108,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"allowed_roles": []string{}, "allowed_groups": []string{}, "claims": map[string]api.Claim{"policy": {From: "attributes.policy"}}, "groups_claim": "",
 	"package_name": "com.example.app", "sha256_cert_fingerprints": []string{"14:6D:E9:83:C5:73:06:50:D8:EE:B9:95:2F:34:FC:64:16:A0:83:42:E6:1D:BE:A8:8A:04:96:B2:3F:CF:44:E5"},
 	"ConfirmDateRequest.date": "2027-03-01",
+	"SetTimeRequest.time":     "2027-03-01T14:30:00Z",
 
 	"team_id": "ABCDE12345", "bundle_id": "com.example.app", "passkey_origins": []string{}, "origins": []string{"https://auth.example"},
 	"SettingsPreview.changed": []string{"KEYSTONE_PUBLIC_URL"}, "SettingEffect.code": "issuer_stays", "SettingEffect.summary": "JWT_ISSUER stays https://auth.example.com.",

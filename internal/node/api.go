@@ -82,6 +82,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 		Center: n.center, Follower: n.follower, Callers: n.callers, SSH: &sshca.Service{Keys: keys, OAuth: tokens, Now: n.cluster.Now}, DisconnectDevices: n.disconnectDevices, ClusterListeners: n.clusterListeners,
 		Stated: n.agreement.stated, Local: n.localFacts, ProbeBackups: n.probeBackups, Safekeeping: n.safekeeper.forAPI(), Impairment: n.cluster.Impairment, WithoutLease: clusterView{Node: n.cluster, memory: memory}.WithoutLease, MetricsToken: c.MetricsToken, Version: c.Version, Node: c.Name,
 	}
+	api.SetTime = n.setTime
 	api.OthersCanHash = (&otherHashers{node: n}).exist
 	if !c.NoLimits {
 		api.Limiter, api.Limits = n.quorum, func() ratelimit.Set { return settings.Limits(memory.Settings()) }

@@ -22,6 +22,7 @@ func (n *Node) localFacts() doctor.Local {
 	facts.Authorities, facts.ClientCertificateEnd, facts.WorkloadBearerEnd = n.fileAuthorities(), n.tokens.ClientCertificateEnd, n.tokens.Login.Vault.WorkloadBearerEnd
 	facts.Listeners = func() api.ClusterListeners { return n.clusterListeners(context.Background()) }
 	facts.Hashing = n.hashingConditions
+	facts.TryPublicURL = n.tryPublicURL
 	facts.UntoldLogouts = n.outbox.Untold
 	if !c.TLS.Enabled() {
 		at, ok := n.http.Addr().(*net.TCPAddr)

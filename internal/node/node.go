@@ -14,6 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/httpapi/engine"
@@ -25,6 +26,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/manage/site"
 	"github.com/keystone-auth/keystone/internal/node/compaction"
+	"github.com/keystone-auth/keystone/internal/node/localtime"
 	"github.com/keystone-auth/keystone/internal/notify/mail"
 	"github.com/keystone-auth/keystone/internal/notify/outbox"
 	"github.com/keystone-auth/keystone/internal/ops/authority"
@@ -101,6 +103,11 @@ type Config struct {
 	DailyBackups string
 	// KitSettings returns the node's settings for a recovery kit, and a digest that changes when the kit is outdated. It may be nil.
 	KitSettings func() (values map[string]string, digest string)
+
+	// LocalTime is host:port at which the node offers the cluster's time to chronyd; "" = the machine has its own time service.
+	LocalTime string
+	// SharedAddress reports on keepalived. It may be nil, or return nil.
+	SharedAddress func() *api.SharedAddress
 
 	ApplyFile  string // that is applied at each start; "" = none
 	ApplyPrune bool   // deletes what its lists leave out
@@ -204,6 +211,9 @@ type Node struct {
 
 	selfCheck    *selfCheck
 	endSelfCheck func()
+
+	localTime    atomic.Pointer[localtime.Keeper] // nil while the node starts
+	endLocalTime func()
 
 	endApply    func()      // ends applyAtStart
 	applyFailed atomic.Bool // its last attempt did
@@ -315,6 +325,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 		Listen: c.Listen, ListenPacket: c.ListenPacket, DiskFault: c.DiskFault, DiskEncryption: encryption.Of(n.folder.path), Compaction: n.compaction.Status,
 		HTTPAddress: n.announcedHTTP(), LDAPURLs: n.ldapURLs, Certificate: n.announcedCertificate, Version: c.Version, Secret: clusterSecret, Previous: c.Previous,
 		CheckSecret: memory.CheckKeys,
+		Machine:     n.machineStatus,
 		Callers:     n.callers, CacheLeases: memory.HasCacheLeases(), FSM: machine, Snapshots: snapshots, Logger: c.Logger, Fatal: c.Fatal, Timings: c.Timings, MaxClockJump: c.MaxClockJump, HoldCommands: c.HoldCommands,
 		Dial: c.Dial, Clock: c.Clock, Now: c.Now, StaleReads: c.StaleReads, MinFree: c.MinFree, NoCommitNotices: c.NoCommitNotices, OtherSettings: n.agreement.missing, FenceWaited: func(d time.Duration) { n.fences.Observe(d.Seconds()) },
 	})
@@ -346,6 +357,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	n.manageCertificate(sealer)
 	n.startBackups(n.secrets.held, duties.SecretSettled, memory.Settings)
 	n.server = n.api(memory, sealer, n.secrets.web, duties)
+	n.keepLocalTime(ctx, machine.Time)
 	n.recordUses(ctx)
 	n.shareSigned(ctx, memory)
 	n.keepBackups(ctx)

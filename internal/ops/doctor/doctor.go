@@ -66,6 +66,8 @@ type Local struct {
 
 	// Hashing returns the condition of each node by its name. It asks all nodes, and may be nil.
 	Hashing func() map[string]secret.Condition
+	// TryPublicURL requests the public URL at the shared address. It may be nil.
+	TryPublicURL func(publicURL, shared string) error
 	// Listeners asks all nodes, and may be nil.
 	Listeners func() api.ClusterListeners
 	// RADIUSDrops returns by reason the addresses whose packets were dropped lately. It asks all nodes, and may be nil.
@@ -106,6 +108,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e := d.newExamination(by, now)
 	e.checkCluster(cluster)
 	e.checkNodes(cluster.Nodes)
+	e.checkSharedAddress(cluster)
 	e.checkClock()
 	e.checkSettings()
 	e.checkHashing()
@@ -125,6 +128,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 		e.checkTLS()
 		e.checkHTTPSRoot(r)
 		e.checkClockOffsets(cluster.Nodes, r.Time().Std())
+		e.checkLocalTime(cluster.Nodes)
 		e.checkWebhooks(r)
 		e.checkAppDrift(r)
 		e.checkSuspendedKeys(r)

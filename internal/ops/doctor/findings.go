@@ -86,7 +86,7 @@ const (
 )
 
 // texts are in the order in which findings are shown.
-var texts = slices.Concat(criticalTexts, criticalAtSite, criticalAtCenter, warningsAtSite, warningsAtCenter, warningsOfRepairs, warningTexts, kitTexts, addressTexts, nextTexts, nextAtCenter, diskTexts)
+var texts = slices.Concat(criticalTexts, criticalOnMachines, criticalAtSite, criticalAtCenter, warningsAtSite, warningsAtCenter, warningsOfRepairs, warningsOnMachines, warningTexts, kitTexts, addressTexts, nextTexts, nextAtCenter, diskTexts)
 
 var criticalTexts = []text{
 	clockWrongText, replacementUnfinishedText, stolenSecretAcceptedText,

@@ -26,7 +26,7 @@ var (
 	}
 	clocksDriftText = text{
 		clocksDrift, warning, "The clocks are drifting apart, and a node refuses requests at a difference of 2 seconds. %s",
-		"Synchronize the clocks. If you have no time server, use the configuration for chrony that comes with Keystone.", showStatus, pageTimeSync,
+		"Synchronize the clocks. If you have no time server, run keystone init --time local on every machine.", showStatus, pageTimeSync,
 	}
 )
 

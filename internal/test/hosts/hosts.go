@@ -22,6 +22,8 @@ type Set struct {
 	tag   string
 	count int
 	own   int // the second number of all addresses
+
+	isolated bool // the bridges are in the namespace of host 0
 }
 
 // own are the addresses 10.200.0.0 to 10.249.255.255, of which each Set takes a network of its own: two runs on one machine
@@ -34,12 +36,26 @@ const (
 // New makes the hosts, which are numbered from 1, or skips the test where that is not allowed.
 func New(t *testing.T, count int) *Set {
 	t.Helper()
-	s := &Set{t: t, tag: fmt.Sprintf("ks%d", os.Getpid()%10_000), count: count}
+	return newSet(t, count, false)
+}
+
+// NewIsolated makes hosts that the test reaches only with Dial and Command. This machine's interfaces stay as they are, so tests
+// with browsers need not wait.
+func NewIsolated(t *testing.T, count int) *Set {
+	t.Helper()
+	return newSet(t, count, true)
+}
+
+func newSet(t *testing.T, count int, isolated bool) *Set {
+	t.Helper()
+	s := &Set{t: t, tag: fmt.Sprintf("ks%d", os.Getpid()%10_000), count: count, isolated: isolated}
 	if os.Getuid() != 0 {
 		t.Skip("only root may make network namespaces")
 	}
 	need.Program(t, "ip")
-	need.ChangingNetwork(t)
+	if !isolated {
+		need.ChangingNetwork(t)
+	}
 	s.reserve()
 	if err := s.IP("netns", "add", s.Name(0)); err != nil {
 		t.Skipf("network namespaces cannot be made here: %v", err)
@@ -78,6 +94,9 @@ func (s *Set) Address(network, i int) string { return s.Network(network) + strco
 
 // IP runs a command of iproute2.
 func (s *Set) IP(args ...string) error {
+	if s.isolated && args[0] == "link" {
+		args = append([]string{"-n", s.Name(0)}, args...)
+	}
 	if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("ip %s: %s", strings.Join(args, " "), out)
 	}

@@ -36,6 +36,7 @@ for program; do
   etcd) install_from_conda etcd etcd; continue ;;
   kube-apiserver) install_from_conda kube-apiserver kubernetes-server; continue ;;
   radius-files) internal/test/need/radius.sh; continue ;;
+  test-chronyd) internal/test/need/chrony.sh; continue ;;
   linux-files) internal/test/need/linux.sh; continue ;;
   gitea) install_from_conda gitea gitea; continue ;;
   certutil) package=libnss3-tools ;;

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/test/testport"
 )
 
 const (
@@ -47,14 +49,16 @@ func (s *site) grow() {
 	s.join(s.newMachine())
 }
 
-// renumber moves all machines at once. The first one lists only itself, as init leaves it.
+// renumber moves all machines at once. They share the loopback address, so each is told which port is its own.
 func (s *site) renumber() {
 	cutPower(s.machines...)
 	var addresses []string
 	for _, m := range s.machines {
-		m.move()
+		m.address = testport.Free(s.t)
 		addresses = append(addresses, m.address)
-		m.set("keystone_join", strings.Join(addresses, ","))
+	}
+	for _, m := range s.machines {
+		m.run("keystone cluster renumber --nodes " + strings.Join(addresses, ",") + " --own " + m.address)
 	}
 	s.boot()
 }

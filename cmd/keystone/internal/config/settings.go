@@ -115,6 +115,7 @@ var Settings = []Setting{
 	leaseMargin(),
 	staleReads(),
 	electionTimeout(),
+	timeSource(),
 	maxClockJump(),
 	holdCommandVersion(),
 	drainTime(),

@@ -10,6 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/lease"
+	"github.com/keystone-auth/keystone/internal/node/localtime"
 )
 
 func leaseLength() Setting {
@@ -55,6 +56,18 @@ func electionTimeout() Setting {
 			d, err := time.ParseDuration(v)
 			c.Node.Timings.Heartbeat, c.Node.Timings.Election, c.Node.Timings.LeaderLease = d, d, d/2
 			return cmp.Or(err, refuse(d < 500*time.Millisecond || d > 10*time.Second))
+		},
+	}
+}
+
+func timeSource() Setting {
+	return Setting{
+		Env: "KEYSTONE_TIME", Std: "system", Doc: "system = the machine has its own time service; local = the nodes agree on the time, and offer it to chrony. To set up both sides, run keystone init --time local",
+		Want: "system or local",
+		Set: func(c *Config, v string) error {
+			address, known := map[string]string{"system": "", "local": localtime.Address}[v]
+			c.Node.LocalTime = address
+			return refuse(!known)
 		},
 	}
 }

@@ -107,6 +107,7 @@ var samples = map[string]struct{ good, bad []string }{
 	"KEYSTONE_LEASE_MARGIN":           {[]string{"1%", "5", "50%"}, []string{"0%", "51%", "NaN", "a lot"}},
 	"KEYSTONE_ELECTION_TIMEOUT":       {[]string{"500ms", "3s"}, []string{"0s", "11s", "3"}},
 	"KEYSTONE_HOLD_COMMAND_VERSION":   {[]string{"1", "4"}, []string{"0", "-1", "0.3.0", "true"}},
+	"KEYSTONE_TIME":                   {[]string{"system", "local"}, []string{"ntp", "true"}},
 	"KEYSTONE_MAX_CLOCK_JUMP":         {[]string{"0s", "1m", "24h"}, []string{"-1h", "59s", "24"}},
 	"KEYSTONE_STALE_READS":            {[]string{"0s", "30s", "1h"}, []string{"-1s", "61m", "30"}},
 	"KEYSTONE_DRAIN":                  {[]string{"0s", "5s", "20s"}, []string{"-1s", "21s", "5"}},

@@ -1,2 +1,2 @@
-// Package machine fits a node into the machine that it runs on: its network addresses, keepalived and systemd.
+// Package machine fits a node into the machine that it runs on: its network addresses, keepalived, chrony and systemd.
 package machine

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -61,6 +62,19 @@ func ParseSharedAddress(text string, links []Link) (SharedAddress, error) {
 	return SharedAddress{prefix, link, own.Addr()}, nil
 }
 
+// CheckNotAmong refuses the address of a node, which would be cut off. The nodes are given as host:port.
+func (s SharedAddress) CheckNotAmong(nodes []string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	for _, node := range nodes {
+		addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", HostOf(node)) // a name need not resolve yet
+		if slices.ContainsFunc(addresses, func(a netip.Addr) bool { return a.Unmap() == s.Prefix.Addr() }) {
+			return fmt.Errorf("must be an unused address, but it belongs to the node at %s", node)
+		}
+	}
+	return nil
+}
+
 // Answers tells whether a machine accepts or refuses connections to a port of the address.
 func (s SharedAddress) Answers(ctx context.Context, port string) bool {
 	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(s.Prefix.Addr().String(), port))
@@ -79,17 +93,27 @@ func KeepalivedFile(nodeConfig string) string {
 const keepalivedForm = `# Keeps the shared address on one machine whose Keystone node is ready. Created by keystone init.
 global_defs {
     vrrp_version 3
-    script_user %s%s
+    script_user %[1]s%[2]s
     max_auto_priority -1
     # The interface may appear after keepalived has started.
     dynamic_interfaces
     vrrp_higher_prio_send_advert
 }
 
+# Without a majority no node is ready. A running one then gets the address, and can say what is wrong.
+vrrp_script keystone_running {
+    script "%[3]s --live"
+    interval 10
+    timeout 10
+    weight 50
+    init_fail
+}
+
 vrrp_script keystone_ready {
-    script "'%s' health --data '%s'"
+    script "%[3]s"
     interval 2
     timeout 6
+    weight 150
     # An election can fail one check.
     fall 2
     rise 1
@@ -97,27 +121,35 @@ vrrp_script keystone_ready {
 }
 
 vrrp_instance keystone {
-    interface %s
+    interface %[4]s
     # The same on all nodes. No other VRRP group in this network may use it.
-    virtual_router_id %d
-    priority %d
-    advert_int 0.5
-    # A machine that comes back leaves the address where it is.
+    virtual_router_id %[5]s
+    # Also the same, so that a machine that comes back leaves the address where it is.
+    priority 1
     state BACKUP
-    nopreempt
-    garp_master_refresh 30
+    advert_int 0.5
+    # Wins back the clients of a frozen machine that still answers ARP.
+    garp_master_refresh 5
     virtual_ipaddress {
-        %s
+        %[6]s
     }
     track_script {
+        keystone_running
         keystone_ready
     }
 }
 `
 
-// KeepalivedConfig returns the configuration that has a program check the node of a data folder, as the present user.
-func (s SharedAddress) KeepalivedConfig(program, data string) (string, error) {
-	for _, path := range []string{program, data} {
+// HealthCheck is how keepalived asks the node.
+type HealthCheck struct {
+	Program, Data string
+	Port          string // of the API
+}
+
+// KeepalivedConfig returns the configuration that runs the check as the present user. It keeps a virtual_router_id that somebody has
+// chosen in the node's present KeepalivedFile.
+func (s SharedAddress) KeepalivedConfig(check HealthCheck, nodeConfig string) (string, error) {
+	for _, path := range []string{check.Program, check.Data} {
 		if strings.ContainsAny(path, `"'\$#!~`) || strings.ContainsFunc(path, unicode.IsControl) {
 			return "", fmt.Errorf(`keepalived can't use the path %q: choose one without quotes, control characters or any of \ $ # ! ~`, path)
 		}
@@ -132,23 +164,45 @@ func (s SharedAddress) KeepalivedConfig(program, data string) (string, error) {
 	}
 	// With this option keepalived drops the check of a program in a folder such as /tmp, and would hold the address unconditionally.
 	security := ""
-	if filepath.Dir(program) == "/usr/bin" {
+	if filepath.Dir(check.Program) == "/usr/bin" {
 		security = "\n    enable_script_security"
 	}
-	// Routers mostly have low IDs. Priorities far apart keep two machines from taking the address at the same moment.
-	id, priority := 128+lastByte(s.Prefix.Addr())%128, 1+lastByte(s.Own)*83%254
-	return fmt.Sprintf(keepalivedForm, name, security, program, data, s.Link, id, priority, s.Prefix), nil
+	id := routerIDFor(s.Prefix)
+	present := readKeepalivedFile(nodeConfig)
+	if old, err := netip.ParsePrefix(valueOf(virtualAddress, present)); err == nil && valueOf(routerID, present) != routerIDFor(old) {
+		id = cmp.Or(valueOf(routerID, present), id)
+	}
+	script := fmt.Sprintf("'%s' health --data '%s' --fallback-port %s", check.Program, check.Data, check.Port)
+	return fmt.Sprintf(keepalivedForm, name, security, script, s.Link, id, s.Prefix), nil
 }
 
-func lastByte(a netip.Addr) int { return int(a.As16()[15]) }
+// routerIDFor avoids the low IDs, which routers mostly have.
+func routerIDFor(shared netip.Prefix) string {
+	return strconv.Itoa(128 + int(shared.Addr().As16()[15])%128)
+}
 
-var virtualAddress = regexp.MustCompile(`(?m)^\s*virtual_ipaddress\s*\{\s*([0-9A-Fa-f.:/]+)`)
+var (
+	virtualAddress = regexp.MustCompile(`(?m)^\s*virtual_ipaddress\s*\{\s*([0-9A-Fa-f.:/]+)`)
+	interfaceName  = regexp.MustCompile(`(?m)^\s*interface\s+(\S+)`)
+	routerID       = regexp.MustCompile(`(?m)^\s*virtual_router_id\s+(\d+)`)
+)
+
+func valueOf(keyword *regexp.Regexp, text string) string {
+	if found := keyword.FindStringSubmatch(text); found != nil {
+		return found[1]
+	}
+	return ""
+}
+
+func readKeepalivedFile(nodeConfig string) string {
+	if nodeConfig == "" {
+		return ""
+	}
+	text, _ := os.ReadFile(KeepalivedFile(nodeConfig)) // many nodes have none
+	return string(text)
+}
 
 // ConfiguredSharedAddress returns the address in a node's KeepalivedFile, or "" if it has none.
 func ConfiguredSharedAddress(nodeConfig string) string {
-	text, err := os.ReadFile(KeepalivedFile(nodeConfig))
-	if found := virtualAddress.FindSubmatch(text); nodeConfig != "" && err == nil && found != nil {
-		return string(found[1])
-	}
-	return ""
+	return valueOf(virtualAddress, readKeepalivedFile(nodeConfig))
 }

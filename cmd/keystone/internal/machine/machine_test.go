@@ -43,7 +43,7 @@ func FuzzSharedAddress(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if text, err := s.KeepalivedConfig("/usr/bin/keystone", data); err == nil && virtualAddress.FindStringSubmatch(text)[1] != s.Prefix.String() {
+		if text, err := s.KeepalivedConfig(HealthCheck{"/usr/bin/keystone", data, "443"}, ""); err == nil && virtualAddress.FindStringSubmatch(text)[1] != s.Prefix.String() {
 			t.Errorf("%q became:\n%s", address, text)
 		}
 	})
@@ -55,7 +55,7 @@ func TestKeepalivedAcceptsTheConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := s.KeepalivedConfig("/usr/bin/true", "/my data")
+	text, err := s.KeepalivedConfig(HealthCheck{"/usr/bin/true", "/my data", "443"}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,8 +83,27 @@ func TestSuccessor(t *testing.T) {
 		"name without DNS":           {"a.example", twoLinks[:1], loopback},
 		"only the shared address":    {"10.0.0.5", []Link{link("eth0", "10.0.0.10/24")}, loopback},
 	} {
-		if got := successor(c.lost, withoutAddress(c.links, "10.0.0.10/24")); got != c.want {
+		if got := successor(c.lost, WithoutAddress(c.links, "10.0.0.10/24")); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestRewriteKeepsOnlyAChosenRouterID(t *testing.T) {
+	nodeConfig := filepath.Join(t.TempDir(), "keystone.yaml")
+	s, _ := ParseSharedAddress("172.16.0.11", twoLinks)
+	for id, want := range map[string]string{"138": "139", "51": "51"} {
+		old := "interface eth1\nvirtual_router_id " + id + "\n    nopreempt\nvirtual_ipaddress {\n10.0.0.10/24\n}"
+		if status := sharedAddressStatus(old, twoLinks, true); !status.Outdated || status.Problem == "" {
+			t.Errorf("before: %+v", status)
+		}
+		os.WriteFile(KeepalivedFile(nodeConfig), []byte(old), 0o600)
+		text, err := s.KeepalivedConfig(HealthCheck{"/usr/bin/keystone", "/data", "443"}, nodeConfig)
+		if err != nil || valueOf(routerID, text) != want {
+			t.Fatalf("%v: want the ID %s in\n%s", err, want, text)
+		}
+		if status := sharedAddressStatus(text, twoLinks, true); status.Outdated || status.Problem != "" {
+			t.Errorf("after: %+v", status)
 		}
 	}
 }

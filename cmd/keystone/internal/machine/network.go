@@ -84,8 +84,8 @@ func tryListen(network, address string) error {
 	return socket.Close()
 }
 
-// hasHost tells whether a name or an IP address is this machine's now.
-func hasHost(host string) bool {
+// HasHost tells whether a name or an IP address is this machine's now.
+func HasHost(host string) bool {
 	err := tryListen("udp", net.JoinHostPort(host, "0"))
 	var unresolved *net.DNSError
 	return !errors.Is(err, syscall.EADDRNOTAVAIL) && !errors.As(err, &unresolved)

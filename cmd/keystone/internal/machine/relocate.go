@@ -33,15 +33,15 @@ func UsableHosts(configured config.Config) Hosts {
 	}
 	hosts := Hosts{}
 	for _, address := range listeningAddresses(&c) {
-		host, recorded := hostOf(*address), hostOf(members[own].Address)
+		host, recorded := HostOf(*address), HostOf(members[own].Address)
 		switch {
 		case host == "":
-		case hasHost(host):
+		case HasHost(host):
 			hosts[host] = host
 		case len(members) == 1:
 			links, _ := Links() // without them, loopback is left
-			hosts[host] = successor(host, withoutAddress(links, ConfiguredSharedAddress(configured.File)))
-		case host == hostOf(c.Advertise) && hasHost(recorded):
+			hosts[host] = successor(host, WithoutAddress(links, ConfiguredSharedAddress(configured.File)))
+		case host == HostOf(c.Advertise) && HasHost(recorded):
 			hosts[host] = recorded
 		}
 	}
@@ -68,7 +68,16 @@ func successor(lost string, links []Link) string {
 	return loopback
 }
 
-func withoutAddress(links []Link, prefix string) (rest []Link) {
+// MemberAddresses returns the cluster addresses that a data folder records.
+func MemberAddresses(data string) (addresses []string) {
+	for _, m := range cluster.RecordedMembers(data) {
+		addresses = append(addresses, m.Address)
+	}
+	return addresses
+}
+
+// WithoutAddress hides the shared address, which is not the machine's own.
+func WithoutAddress(links []Link, prefix string) (rest []Link) {
 	for _, link := range links {
 		link.Addresses = slices.DeleteFunc(slices.Clone(link.Addresses), func(p netip.Prefix) bool { return p.String() == prefix })
 		rest = append(rest, link)
@@ -99,7 +108,7 @@ func (h Hosts) Apply(c node.Config) node.Config {
 	for _, address := range listeningAddresses(&c) {
 		*address = h.replace(*address)
 	}
-	if moved := h.replace(c.Advertise); moved != c.Advertise && hostOf(moved) != loopback {
+	if moved := h.replace(c.Advertise); moved != c.Advertise && HostOf(moved) != loopback {
 		// Another machine may have the old address by now.
 		c.Join, c.Initial = slices.Clone(c.Join), slices.Clone(c.Initial)
 		if i := slices.Index(c.Join, c.Advertise); i >= 0 {
@@ -150,7 +159,8 @@ func listeningAddresses(c *node.Config) []*string {
 	return []*string{&c.Bind, &c.HTTP, &c.MTLS, &c.TLS.ACME.HTTP, &p.LDAP, &p.LDAPS, &p.RADIUS, &p.RadSec}
 }
 
-func hostOf(address string) string {
+// HostOf returns the host in host:port.
+func HostOf(address string) string {
 	host, _, _ := net.SplitHostPort(address)
 	return host
 }

@@ -69,6 +69,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"cluster.compacted": "erased deleted data on the node",
 	"cluster.compaction_started": "started a compaction",
 	"cluster.date_confirmed": "confirmed the date",
+	"cluster.time_set": "moved the clocks by",
 	"cluster.key_replacement_started": "started to replace all keys",
 	"cluster.key_replacement_canceled": "canceled the replacement of all keys",
 	"cluster.keys_replaced": "replaced all keys",

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+)
+
+const (
+	clockLayout = "2006-01-02 15:04:05 MST"
+	// A larger correction may be a typing error, a wrong time zone, or an old line from the shell's history.
+	largestUnconfirmedShift = 2 * time.Minute
+)
+
+func clusterSetTimeCommand() *cobra.Command {
+	cmd := cli.JSONFlag(&cobra.Command{
+		Use:   "set-time TIME",
+		Short: "Correct the clocks of all machines",
+		Long: `Sets the time of a cluster that was set up with keystone init --time local. Run it on any one machine. It also works
+while the nodes refuse requests because of their clocks, and you can repeat it.
+
+The time is in this machine's time zone, unless you add Z for UTC, or an offset such as +02:00. A change of more than two
+minutes needs a confirmation. After a correction backward, the nodes can refuse requests for up to twice as long as the
+correction.`,
+		Example: `  keystone cluster set-time "2027-03-01 14:30:00"
+  keystone cluster set-time 2027-03-01T14:30:00+02:00 --yes`,
+		Args: cobra.RangeArgs(1, 2),
+	})
+	config.AddFlags(cmd.Flags(), "data", "config")
+	cmd.Flags().Bool("yes", false, cli.YesUsage)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		entered := time.Now()
+		to, err := parseClockTime(strings.Join(args, " "), time.Local)
+		if err != nil {
+			return err
+		}
+		if to.Sub(entered).Abs() > largestUnconfirmedShift {
+			question := fmt.Sprintf("the clocks will be set from %s to %s", entered.In(to.Location()).Format(clockLayout), to.Format(clockLayout))
+			if to.Before(entered) {
+				question += ", and nobody can sign in until they have reached the time of the last change again"
+			}
+			if err := cli.Confirm(cmd, question); err != nil {
+				return err
+			}
+		}
+		return operator.OverSocket(cmd, func(ctx context.Context, c *client.Client) error {
+			done, err := c.SetTime(ctx, to.Add(time.Since(entered)))
+			if err != nil {
+				return err
+			}
+			if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
+				return cli.Present(cmd, done, nil, nil)
+			}
+			tellCorrectedTime(cmd.OutOrStdout(), done, entered, to)
+			return nil
+		})
+	}
+	return cmd
+}
+
+func parseClockTime(text string, zone *time.Location) (time.Time, error) {
+	for _, layout := range []string{"15:04:05", "15:04", "15:04:05Z07:00", "15:04Z07:00"} {
+		if t, err := time.ParseInLocation("2006-01-02T"+layout, strings.Replace(text, " ", "T", 1), zone); err == nil {
+			return t, nil
+		}
+	}
+	return time.Time{}, errors.New(`give the date and the time, such as "2027-03-01 14:30:00" or 2027-03-01T14:30:00+02:00`)
+}
+
+func tellCorrectedTime(out io.Writer, done api.CorrectedTime, from, to time.Time) {
+	fmt.Fprintf(out, "Set the time to %s on %s. The clocks follow within seconds.\n", to.Format(clockLayout), strings.Join(done.Nodes, ", "))
+	for _, name := range done.Skipped {
+		fmt.Fprintf(out, "The node %q does not answer. It follows when it is back.\n", name)
+	}
+	if done.LastChange.After(to) {
+		fmt.Fprintf(out, "The nodes can refuse requests until after %s, when the data was last changed.\nIf you can't wait, see keystone cluster repair-clock --help.\n",
+			done.LastChange.In(to.Location()).Format(clockLayout))
+	}
+	if to.Sub(from) > 24*time.Hour {
+		fmt.Fprintln(out, "That is more than a day later. Run keystone doctor, which may ask you to restart the nodes and to confirm the date.")
+	}
+}

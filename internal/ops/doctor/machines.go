@@ -1,0 +1,121 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+const (
+	addressUnheld     code = "shared_address_unheld"
+	addressDuplicated code = "shared_address_duplicated"
+	failoverBroken    code = "failover_broken"
+	failoverOutdated  code = "failover_outdated"
+	publicURLFails    code = "public_url_unreachable"
+	localTimeBroken   code = "local_time_broken"
+
+	pageSharedAddress = "reference/addresses.html#the-shared-address"
+	showAddressLog    = "journalctl -u keystone-address"
+)
+
+var criticalOnMachines = []text{
+	{
+		addressUnheld, critical, "No reachable node has the shared address %s, so clients may not reach the cluster.",
+		"Check on each machine that keepalived is installed, and that the service keystone-address is running.", showAddressLog, pageSharedAddress,
+	},
+	{
+		addressDuplicated, critical, "The nodes %s have the shared address at the same time, so connections break at random.",
+		"Allow VRRP (IP protocol 112) between the machines, in their firewalls and in the switch.", showAddressLog, pageSharedAddress,
+	},
+}
+
+var warningsOnMachines = []text{
+	{
+		failoverBroken, warning, "The shared address may not survive the failure of a machine. %s",
+		"Install keepalived on that machine if it is missing, and set the shared address up again there.",
+		"keystone cluster renumber --shared-address ADDRESS", pageSharedAddress,
+	},
+	{
+		failoverOutdated, warning, "keepalived has the configuration of release 0.5.0 on %d of the machines. It drops the shared address when no node is ready, " +
+			"and does not take it over from a newer machine whose node has failed.",
+		"Run this command on each of those machines.", "keystone cluster renumber", pageSharedAddress,
+	},
+	{
+		publicURLFails, warning, "The public URL does not work from this node: %v.",
+		"Point its host name to the shared address, and open its port in the firewall. If the machines use no DNS, put the name into their /etc/hosts.",
+		showStatus, pageSharedAddress,
+	},
+	{
+		localTimeBroken, warning, "A machine does not follow the cluster's time, so its node will refuse requests once its clock has drifted. %s",
+		"Set chrony up again on that machine.", "keystone init --time local", pageTimeSync,
+	},
+}
+
+// checkSharedAddress leaves out what a node of an older release, which reports nothing, could explain.
+func (e *examination) checkSharedAddress(cluster api.Cluster) {
+	first := slices.IndexFunc(cluster.Nodes, func(n api.Node) bool { return n.SharedAddress != nil })
+	if first < 0 {
+		return
+	}
+	address := cluster.Nodes[first].SharedAddress.Address
+	var holders, outdated, problems []string
+	for _, n := range cluster.Nodes {
+		shared := n.SharedAddress
+		switch {
+		case shared == nil:
+			if n.State == "alive" && n.Role != "nonvoter" && !cluster.Mixed {
+				problems = append(problems, onNode(n, "it is not set up"))
+			}
+			continue
+		case shared.Address != address:
+			problems = append(problems, onNode(n, fmt.Sprintf("it is %s, but %q has %s", shared.Address, cluster.Nodes[first].Name, address)))
+		case shared.Problem != "":
+			problems = append(problems, onNode(n, shared.Problem))
+		}
+		if shared.Held && shared.Address == address {
+			holders = append(holders, n.Name)
+		}
+		if shared.Outdated {
+			outdated = append(outdated, n.Name)
+		}
+	}
+	if len(problems) > 0 {
+		e.report(failoverBroken, strings.Join(problems, " "))
+	}
+	e.reportEach(failoverOutdated, iam.ScopeReadCluster, outdated)
+	switch {
+	case len(holders) > 1:
+		e.report(addressDuplicated, strings.Join(holders, ", "))
+	case len(holders) == 0 && !cluster.Mixed:
+		e.report(addressUnheld, address)
+	case !cluster.Stale && e.local.TryPublicURL != nil && e.settings.URL != "":
+		if err := e.local.TryPublicURL(e.settings.URL, address); err != nil {
+			e.report(publicURLFails, err)
+		}
+	}
+}
+
+// checkLocalTime runs after checkClockOffsets, whose advice it corrects.
+func (e *examination) checkLocalTime(nodes []api.Node) {
+	var problems []string
+	for _, n := range nodes {
+		if n.LocalTime != nil && n.LocalTime.Problem != "" {
+			problems = append(problems, onNode(n, n.LocalTime.Problem))
+		}
+	}
+	if len(problems) > 0 {
+		e.report(localTimeBroken, strings.Join(problems, " "))
+	}
+	undecided := slices.ContainsFunc(nodes, func(n api.Node) bool { return n.LocalTime != nil && !n.LocalTime.Agreed })
+	if f, found := e.found[clockWrong]; found && undecided {
+		f.Command = `keystone cluster set-time "YYYY-MM-DD HH:MM:SS"`
+		e.found[clockWrong] = f
+	}
+}
+
+func onNode(n api.Node, problem string) string {
+	return fmt.Sprintf("On the node %q, %s.", n.Name, problem)
+}
