@@ -11,10 +11,14 @@ root=$work/root
 mkdir -p "$out"
 
 # The kernel is only unpacked, because installing it would build an initrd for all kinds of hardware.
+# /root/brought has what the install page tells people to bring, and /root/mirror lists Debian's own package named keystone.
 # shellcheck disable=SC2016 # the hook has its own arguments
-mmdebstrap --quiet --variant=apt --include=systemd-sysv,udev,dbus,iproute2,curl,keepalived,busybox-static \
+mmdebstrap --quiet --variant=apt --include=systemd-sysv,udev,dbus,iproute2,curl,keepalived,busybox-static,openssh-client,adduser,ucf,tzdata \
   --customize-hook='cd "$1" && export APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" &&
-    apt-get -qq -o APT::Sandbox::User=root download $(apt-cache depends linux-image-cloud-amd64 | sed -n "s/^ *Depends: //p")' trixie "$root"
+    download() { apt-get -qq -o APT::Sandbox::User=root download "$@"; } &&
+    download $(apt-cache depends linux-image-cloud-amd64 | sed -n "s/^ *Depends: //p") &&
+    mkdir root/brought root/mirror && apt-cache show keystone >root/mirror/Packages && cd root/brought &&
+    download $(apt-get --simulate install chrony | sed -n "s/^Inst \([^ ]*\).*/\1/p")' trixie "$root"
 dpkg-deb --extract "$root"/linux-image-*.deb "$work/kernel"
 rm "$root"/linux-image-*.deb
 cp "$work"/kernel/boot/vmlinuz-* "$out/kernel"

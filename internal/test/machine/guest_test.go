@@ -95,7 +95,7 @@ func (g *guest) run(lines string) {
 		out, ok := g.answer()
 		g.t.Logf("# %s (%v)\n%s", strings.TrimSpace(line), time.Since(began).Round(time.Second), out)
 		if !ok {
-			g.send("journalctl -b -n 40 -o cat -u keystone -u keystone-address")
+			g.send("journalctl -b -n 40 -o cat -u keystone -u keystone-address -u chrony")
 			journal, _ := g.answer()
 			g.t.Errorf("that failed. The journal:\n%s", journal)
 		}

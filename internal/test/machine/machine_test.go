@@ -14,7 +14,7 @@ import (
 
 var (
 	image    = flag.String("image", "", "folder that guest.sh has filled")
-	deb      = flag.String("package", "", "the Debian package to test")
+	bundle   = flag.String("bundle", "", "the signed bundle to test")
 	baseline = flag.String("baseline", "", "the release to upgrade from")
 )
 
@@ -24,6 +24,8 @@ sign_in() { curl -sS --fail -m 30 -o /dev/null --cacert ca.crt "$1/api/v1/auth/t
 eventually() { for try in $(seq 40); do "$@" && return; sleep 2; done; false; }
 await_boot() { systemctl is-system-running --wait || systemctl --failed; }
 never_restarted() { systemctl is-active keystone && test "$(systemctl show -P NRestarts keystone)" = 0; }
+clock_is() { test $(( ($1 - $2) / 300 )) = 0; }
+plans_openstack() { apt-get --simulate dist-upgrade | grep '^Inst keystone '; }
 set_address() { echo "ip link set eth0 up && ip address add $1 dev eth0" > /etc/network.sh; }
 `
 
@@ -32,14 +34,16 @@ func TestMachine(t *testing.T) {
 	t.Setenv("REQUIRE_TOOLS", "1")
 	g := newGuest(t, packages(t))
 	g.boot(time.Now())
-	// An emulated processor needs cheap hashes and longer leases.
+	// An emulated processor needs cheap hashes and longer leases, and keepalived's checks would use all of it.
 	g.run(`
 		tar -xf /dev/vdb && touch ca.crt
 		printf '[Unit]\nBefore=network-online.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh /etc/network.sh\n' > /etc/systemd/system/eth0.service
 		set_address 10.0.2.15/24 && systemctl add-wants network-online.target eth0.service && systemctl start eth0
 		printf 'force-unsafe-io\npath-exclude=/usr/share/doc/*\n' > /etc/dpkg/dpkg.cfg.d/quick
-		mkdir /etc/systemd/system/keystone.service.d
+		mkdir /etc/systemd/system/keystone.service.d /etc/systemd/system/keystone-address.service.d
+		printf '[Service]\nCPUQuota=10%%\n' > /etc/systemd/system/keystone-address.service.d/slow.conf
 		printf '[Service]\nEnvironment=KEYSTONE_ARGON2_MEMORY_KIB=1024 KEYSTONE_ARGON2_PASSES=1 KEYSTONE_HASH_NICENESS=0 KEYSTONE_LEASE=3s\n' > /etc/systemd/system/keystone.service.d/slow.conf`)
+	unpackBundle(g)
 	upgrade(g)
 	loseNetworkAndVolume(g)
 	installAfresh(g)
@@ -59,26 +63,31 @@ func TestMachine(t *testing.T) {
 		await_boot && never_restarted
 		eventually sign_in $shared ada
 		sign_in $shared grace 2>&1 | grep 'error: 40'
-		keystone cluster status | grep 10.0.2.16:7400`)
+		keystone cluster status | grep 10.0.2.16:7400
+		keystone cluster renumber --nodes 10.0.2.16 | grep Restarted && grep 10.0.2.16:7400 /etc/keystone/keystone.yaml
+		eventually sign_in $shared ada`)
 
 	g.cutPower()
 	g.boot(time.Date(2001, 1, 1, 0, 0, 0, 0, time.UTC))
 	g.run(`
 		await_boot && never_restarted && date
 		keystone health 2>&1 | grep clock
-		! ip address | grep 10.0.2.10/`)
+		eventually curl -sS --fail --insecure -o /dev/null $shared/docs/guide/reference/clocks.html`)
 	g.run(fmt.Sprintf(`
-		date --set @%d
-		eventually sign_in $shared ada
-		never_restarted
+		keystone cluster set-time --yes "$(date --date @%[1]d '+%%F %%T')"
+		eventually sign_in $shared ada && clock_is $(date +%%s) %[1]d
+		eventually sh -c 'test $(cat /sys/class/rtc/rtc0/since_epoch) -ge %[1]d'
+		never_restarted && chronyc -n tracking | grep ' 0.000 ppm [fs]'
+		keystone init --time system && grep ^pool /etc/chrony/chrony.conf
 		dpkg --remove keystone-auth && test -s /var/lib/keystone/state.db
 		! ip address | grep 10.0.2.10/`, time.Now().Unix()))
 }
 
-// packages returns a folder with the package under test, and with that of the baseline as its own scripts build it.
+// packages returns a folder with the bundle, and with the package of the baseline as its own scripts build it.
 func packages(t *testing.T) string {
 	folder := t.TempDir()
-	onHost(t, "cp", *deb, folder+"/new.deb")
+	onHost(t, "cp", *bundle, *bundle+".sig", folder)
+	onHost(t, "cp", *bundle+".signers", folder+"/keystone-signers")
 	for _, r := range release.All() {
 		if r.Version == *baseline {
 			program, built := r.Program(t), t.TempDir()
@@ -92,14 +101,26 @@ func packages(t *testing.T) string {
 	return ""
 }
 
+// unpackBundle also gives apt a mirror that offers OpenStack's keystone, without the dependencies that would hold it back.
+func unpackBundle(g *guest) {
+	g.run(`
+		cat keystone-*.tar.gz | ssh-keygen -Y verify -f keystone-signers -I keystone-release -n keystone-bundle -s keystone-*.sig
+		tar -xzf keystone-*.tar.gz && cd keystone-*-bundle && sha256sum --check --quiet SHA256SUMS
+		mkdir /srv/mirror && grep -v Depends: mirror/Packages > /srv/mirror/Packages
+		rm -f /etc/apt/sources.list.d/* && echo 'deb [trusted=yes] file:/srv/mirror ./' > /etc/apt/sources.list && apt-get -qq update`)
+}
+
 func upgrade(g *guest) {
 	g.run(`
 		dpkg --install old.deb
 		keystone init --public-url $shared > /dev/null
 		systemctl enable --now keystone && keystone health --wait 2m
 		echo $password | keystone admin create --username ada --email ada@example.org --password-file -
-		dpkg --install new.deb && sign_in $local ada
-		dpkg --purge keystone && systemctl is-enabled keystone
+		plans_openstack
+		printf 'Package: keystone\nPin: version 2:*\nPin-Priority: -1\n' > /etc/apt/preferences.d/keystone && ! plans_openstack
+		rm /etc/apt/preferences.d/keystone && apt-get -qq install ./keystone-*-bundle/packages/keystone_*_amd64.deb && sign_in $local ada
+		! plans_openstack && apt-get --yes upgrade && dpkg --search /usr/bin/keystone | grep ^keystone-auth:
+		dpkg --purge keystone && systemctl is-enabled keystone && test -s /etc/keystone/cluster-secret
 		test /proc/$(systemctl show -P MainPID keystone)/exe -ef /usr/bin/keystone && never_restarted
 		! systemctl is-active keystone-address`)
 }
@@ -114,14 +135,19 @@ func loseNetworkAndVolume(g *guest) {
 		rm -r /etc/keystone/* /var/lib/keystone /var/lib/private/keystone`)
 }
 
-// installAfresh slows keepalived's checks down, because each one keeps an emulated processor busy for seconds.
+// installAfresh follows the install page, and edits no file.
 func installAfresh(g *guest) {
 	g.run(`
-		keystone init --public-url $shared --tls auto --shared-address 10.0.2.10/24
-		sed -i 's/interval 2/interval 20/; s/timeout 6/timeout 60/' /etc/keystone/keepalived.conf
+		keystone init --time local 2>&1 | grep 'chrony is not installed'
+		DEBIAN_FRONTEND=noninteractive apt-get -qq install ./brought/*.deb
+		keystone init --public-url $shared --tls auto --shared-address 10.0.2.10/24 --time local
 		systemctl enable --now keystone && echo $password | keystone admin create --username ada --password-file -
 		keystone authority export > ca.crt
 		eventually sign_in $shared ada
+		eventually sh -c 'chronyc -n sources | grep -F "^* 127.0.0.1"'
+		keystone doctor > findings && ! grep -E 'failover|public_url|local_time' findings
+		setpriv --bounding-set -dac_override,-dac_read_search sh -exc "$(sed -n 's/^ *script "\(.*\)"/\1/p' /etc/keystone/keepalived.conf)"
+		systemctl stop keystone-address && keystone doctor | grep 'keepalived is not running'
 		keystone listener enable ldaps radius
 		for port in 443 636 1812 1813; do eventually sh -c "ss -Hlntup sport = $port | grep keystone"; done
 		systemctl restart keystone && eventually sign_in $shared ada`)
