@@ -12,13 +12,13 @@ import (
 )
 
 // inCopyOfMachine runs the script $2 in a throwaway overlay of this machine, without a network. The folder $1 is its /mnt.
-// In a chroot, systemctl enables and disables units, but starts and stops nothing.
+// Offline, systemctl enables and disables units, but starts and stops nothing.
 const inCopyOfMachine = `cd "$1"
 mkdir -p layers && mount -t tmpfs tmpfs layers && mkdir layers/upper layers/work layers/root
 mount -t overlay overlay -o lowerdir=/,upperdir=layers/upper,workdir=layers/work layers/root
 mount --bind . layers/root/mnt && mount --rbind /dev layers/root/dev && mount -t proc proc layers/root/proc
 mount -t tmpfs tmpfs layers/root/run && mkdir -p layers/root/run/systemd/system
-TMPDIR=/tmp chroot layers/root sh -exc "cd /mnt; $2"`
+TMPDIR=/tmp SYSTEMD_OFFLINE=1 chroot layers/root sh -exc "cd /mnt; $2"`
 
 const (
 	useOldPackage = `
