@@ -41,7 +41,7 @@ type clockCheck struct {
 // run is a duty of the leader: a clock can be set wrong at any time.
 func (c *clockCheck) run(ctx context.Context) {
 	for waitNews(ctx, c.jumped, clockPause) {
-		if err := c.check(ctx); err != nil && !errors.Is(err, errUncompared) {
+		if err := c.check(ctx, c.now); err != nil && !errors.Is(err, errUncompared) {
 			c.logger.Error("giving up the leadership", "error", err, "detail", "This node is asking another node to take over as leader.")
 			c.yield(ctx)
 		}
@@ -50,7 +50,7 @@ func (c *clockCheck) run(ctx context.Context) {
 
 // check returns an error when this node's clock is not that of most other voters that answer. Of two
 // nodes that disagree the one that is behind may lead: waiting for the right time does no harm.
-func (c *clockCheck) check(ctx context.Context) error {
+func (c *clockCheck) check(ctx context.Context, now func() iam.Time) error {
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	var ahead, behind []time.Duration
@@ -61,9 +61,9 @@ func (c *clockCheck) check(ctx context.Context) error {
 		}
 		voters++
 		all.Go(func() {
-			asked := c.now() // the time that the question takes must not count against this clock
+			asked := now() // the time that the question takes must not count against this clock
 			r, err := c.survey(ctx, s)
-			heard := c.now()
+			heard := now()
 			if err != nil || r.Now == 0 {
 				return
 			}
@@ -92,11 +92,20 @@ func (c *clockCheck) check(ctx context.Context) error {
 
 var errUncompared = errors.New("too few nodes have answered to compare the clock of this machine with theirs")
 
-// checkNewLeader insists on answers from a majority, because this node may have been started in any year.
-func (c *clockCheck) checkNewLeader(ctx context.Context) error {
+// checkNewLeader insists on answers from a majority, because this node may have been started in any year. If its clock was
+// corrected since, it still dates commands by the old time, day, until the followers' lease requests have confirmed the new one.
+func (c *clockCheck) checkNewLeader(ctx context.Context, day func() iam.Time) error {
+	confirming, cancel := context.WithTimeout(ctx, clockPause)
+	defer cancel()
+	for day().Sub(c.now()) > maxAhead {
+		if !waitFor(confirming, renewalPause) {
+			break
+		}
+	}
+	later := func() iam.Time { return max(c.now(), day()) }
 	const tries = 5 // a slow answer is no reason for another election
 	for try := 1; ; try++ {
-		if err := c.check(ctx); !errors.Is(err, errUncompared) || try == tries || !waitFor(ctx, renewalPause) {
+		if err := c.check(ctx, later); !errors.Is(err, errUncompared) || try == tries || !waitFor(ctx, renewalPause) {
 			return err
 		}
 	}
@@ -127,6 +136,9 @@ func (l *leases) checkJump(now lease.Stamp, day time.Duration) error {
 	return fmt.Errorf("the clock of this machine has jumped %s ahead, more than KEYSTONE_MAX_CLOCK_JUMP allows. "+
 		"If the new time is wrong, set the clock back. If it is right, restart the node", (day - before).Round(time.Second))
 }
+
+// confirmedDay is the machine's time without a jump that the other nodes have not confirmed.
+func (l *leases) confirmedDay() iam.Time { return timeAt(l.own.Day(l.now())) }
 
 // leaderDay is the time of day that followers must agree with.
 func (l *leases) leaderDay(now lease.Stamp) time.Duration {

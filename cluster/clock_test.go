@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -199,5 +200,35 @@ func TestNonVotersDoNotDecideTheTime(t *testing.T) {
 		clock.wrong.Store(int64(-time.Hour))
 		voter.restart().ready()
 		testwait.Until(t, "the non-voter blames its own clock", func() bool { return edge.Trouble() != nil })
+	})
+}
+
+// A node goes by its old time until others confirm the new one. If it is elected meanwhile, the old time must not reach the state.
+func TestClockCorrectedBeforeTheElection(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		nodes := three(t, []int{0, 1, 2})
+		for _, n := range nodes {
+			n.stop()
+		}
+		var proposing sync.WaitGroup
+		for i, stopped := range nodes {
+			clock := new(settable)
+			clock.wrong.Store(int64(time.Hour))
+			stopped.conf.Now = clock.now
+			n := start(t, stopped.conf)
+			nodes[i] = n
+			clock.wrong.Store(0)
+			proposing.Go(func() {
+				n.Propose(t.Context(), fsm.Origin{}, &fsm.PutScope{Scope: iam.Scope{ID: iam.NewID(), Name: "early." + n.conf.Name}})
+			})
+		}
+		proposing.Wait()
+		for _, n := range nodes {
+			n.ready()
+			n.fresh()
+			if ahead := n.Now().Sub(iam.Now()); ahead > time.Minute {
+				t.Errorf("the time on %s is %v ahead", n.conf.Name, ahead)
+			}
+		}
 	})
 }

@@ -33,7 +33,7 @@ func (p *proposer) forward(ctx context.Context, leader target, e entry) (fsm.Res
 // receive is the leader's side of forward. It checks the entry first, because appending is irreversible: an entry that cannot be applied
 // would stop every node, at every start.
 func (p *proposer) receive(ctx context.Context, from caller, request applyRequest) (fsm.Result, error) {
-	if !p.members.leads() {
+	if !p.members.leads() || !p.clockAgreed() {
 		return fsm.Result{}, errNotLeader
 	}
 	at, needs, err := p.fsm.Check(request.Entry)
@@ -43,7 +43,7 @@ func (p *proposer) receive(ctx context.Context, from caller, request applyReques
 	if ahead := at.Sub(p.now()); ahead > maxAhead {
 		return fsm.Result{}, iam.Unavailable(time.Minute, "The clock of node %q is %s ahead of the leader's clock: correct the clocks.", nameOf(from.nodeID), ahead.Round(time.Second))
 	}
-	result, err := p.apply(ctx, entry{request.Entry, needs, request.FinishesUpgrade})
+	result, err := p.apply(ctx, entry{request.Entry, needs, at, request.FinishesUpgrade})
 	if err != nil && provesNothing(err) {
 		return fsm.Result{}, errNotLeader
 	}

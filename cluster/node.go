@@ -307,7 +307,7 @@ func (n *Node) takeOver(ctx context.Context) error {
 	if err := n.leases.takeOver(ctx, n.barrier); err != nil {
 		return err
 	}
-	if err := n.clock.checkNewLeader(ctx); err != nil {
+	if err := n.clock.checkNewLeader(ctx, n.leases.confirmedDay); err != nil {
 		return err
 	}
 	return n.settleOwnAddress(ctx)

@@ -73,7 +73,7 @@ func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Comma
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	result, err := p.carry(ctx, entry{data, fsm.Needs(cmd), finishesUpgrade(origin, cmd)})
+	result, err := p.carry(ctx, entry{data, fsm.Needs(cmd), at, finishesUpgrade(origin, cmd)})
 	if err != nil {
 		return fsm.Result{}, err
 	}
@@ -89,6 +89,7 @@ func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Comma
 type entry struct {
 	data  []byte
 	needs uint64
+	at    iam.Time
 
 	finishesUpgrade bool // see versionGate.pass
 }
@@ -154,6 +155,9 @@ func (p *proposer) attempt(ctx context.Context, e entry) (fsm.Result, error) {
 	if p.members.leads() {
 		if !p.clockAgreed() { // raft elects a node whatever its clock shows
 			return fsm.Result{}, errNotLeader
+		}
+		if e.at.Sub(p.now()) > maxAhead {
+			return fsm.Result{}, iam.Unavailable(time.Second, "The clock of this node was set back while the change was waiting. Try again.")
 		}
 		return p.apply(ctx, e)
 	}
