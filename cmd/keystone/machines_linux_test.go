@@ -95,5 +95,5 @@ func loseMajority(r *rack) {
 	a.awaitOutput("doctor", "local_time_broken")
 	a.awaitOutput("cluster status", `"m1" has the shared address`)
 	r.awaitStatus(http.MethodGet, "/docs/guide/run/recover.html", "", http.StatusOK)
-	r.awaitStatus(http.MethodGet, "/console/", "", http.StatusOK)
+	r.awaitStatus(http.MethodGet, "/console/", "", http.StatusServiceUnavailable) // it leads to the sign-in page
 }
