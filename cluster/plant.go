@@ -16,7 +16,7 @@ import (
 type Seed struct {
 	clusterID, name, nodeID, address string
 	replaces                         string
-	recoveries                       recoveries
+	recoveries                       *recoveries // a pointer keeps Seed comparable
 }
 
 // NewSeed creates a new node id, even for an existing cluster: under the id of a lost node, this node could vote twice.
@@ -112,8 +112,12 @@ func (s Seed) settle(folder string, begin func(*raftLog) error, state func() err
 	if err := state(); err != nil {
 		return err
 	}
-	return d.write(location{
+	place := location{
 		Format: placeFormat, ClusterID: s.clusterID, NodeID: s.nodeID, Name: s.name, Joined: true,
-		Initial: []server{{ID: s.nodeID, Address: s.address}}, Replaces: s.replaces, Recoveries: s.recoveries,
-	})
+		Initial: []server{{ID: s.nodeID, Address: s.address}}, Replaces: s.replaces,
+	}
+	if s.recoveries != nil {
+		place.Recoveries = *s.recoveries
+	}
+	return d.write(place)
 }

@@ -52,7 +52,7 @@ func (s Seed) Succeeding(old *Gathered, members []Member, secrets []secret.Clust
 			own.LeftBehind = append(own.LeftBehind, m.Address)
 		}
 	}
-	s.recoveries = old.recoveries.with(own)
+	s.recoveries = new(old.recoveries.with(own))
 	return s.Replacing(old.ClusterID)
 }
 
