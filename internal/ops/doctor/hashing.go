@@ -44,7 +44,8 @@ func (e *examination) checkHashing() {
 			failing = append(failing, fmt.Sprintf("%s (%s)", node, c.Failure))
 		case c.Slow > 0:
 			slow = append(slow, fmt.Sprintf("%s (%s for one password)", node, c.Slow.Round(time.Second)))
-		case c.Overloaded:
+		}
+		if c.Overloaded && c.Failure == "" {
 			overloaded = append(overloaded, node)
 		}
 	}
