@@ -43,7 +43,7 @@ func genPutSite(t *rapid.T, h *hints) Command {
 }
 
 func genRetireSite(t *rapid.T, h *hints) Command {
-	if mostly(t, "spared") {
+	if rapid.Bool().Draw(t, "spared") {
 		return genPutSite(t, h)
 	}
 	return &RetireSite{ID: h.someSite(t).ID}
