@@ -75,14 +75,17 @@ func checkAccountPasswordConnections(t *testing.T, e *entrance) {
 		"app removed": {"with-code", true, func(v *visitor) {
 			all, err := v.operator.UserFactors(v.t.Context(), v.name)
 			v.must(nil, err)
-			v.must(v.operator.RemoveUserFactor(v.t.Context(), v.name, all.Factors[0].ID))
+			app := slices.IndexFunc(all.Factors, func(f api.Factor) bool { return f.Kind == "totp" })
+			v.must(v.operator.RemoveUserFactor(v.t.Context(), v.name, all.Factors[app].ID))
 		}},
 	} {
 		for protocol, register := range map[string]func(*api.CreateClientRequest){"ldap": registerForLDAP, "radius": registerForRADIUS} {
 			t.Run(name+"/"+protocol, func(t *testing.T) {
 				v, password := e.newVisitor(t, wayIn{register: register}), testcluster.Password
 				if mode(c.passwords)(v); c.hasApp {
-					if seed, _ := v.addApp(); c.passwords == "with-code" {
+					account := v.account()
+					if seed, _ := v.addAppWith(account); c.passwords == "with-code" {
+						v.addPasskeyWith(account) // the last factor can't be removed
 						password += testcluster.CodeAt(t, seed, 1)
 					}
 				}

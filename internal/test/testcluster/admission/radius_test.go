@@ -73,7 +73,10 @@ func (r *radiusCase) awaitCause(cause string) {
 
 func TestRADIUS(t *testing.T) {
 	testcluster.InParallel(t)
-	e := &entrance{Cluster: testcluster.StartWith(t, 3, func(c *node.Config) { c.Protocols.RADIUS, c.Protocols.RadSec = "127.0.0.1:0", "127.0.0.1:0" })}
+	e := &entrance{Cluster: testcluster.StartWith(t, 3, func(c *node.Config) {
+		testcluster.WithSteadyLeader(c)
+		c.Protocols.RADIUS, c.Protocols.RadSec = "127.0.0.1:0", "127.0.0.1:0"
+	})}
 	for _, n := range e.Nodes {
 		n.AuthorityPEM() // any case may run first, and must not meet nodes that still generate their keys
 	}

@@ -180,8 +180,9 @@ func (v *visitor) account() *client.Client {
 	return v.node().Client().WithToken(testcluster.Login(v.t, v.node(), v.name).AccessToken)
 }
 
-func (v *visitor) addApp() (seed string, recovery []string) {
-	account := v.account()
+func (v *visitor) addApp() (seed string, recovery []string) { return v.addAppWith(v.account()) }
+
+func (v *visitor) addAppWith(account *client.Client) (seed string, recovery []string) {
 	app, err := account.NewTOTP(v.t.Context())
 	v.must(nil, err)
 	added, err := account.ConfirmTOTP(v.t.Context(), app.ID, api.ConfirmTOTPRequest{Code: testcluster.CodeAt(v.t, app.Secret, 0)})
