@@ -310,6 +310,7 @@ func (f *bootstrapper) enter(ctx context.Context, formed introduction) error {
 	}); err != nil {
 		return err
 	}
+	f.members.replaying.Store(true)
 	f.identity.adopt(formed.ClusterID)
 	f.identity.inherit(f.dir.now())
 	if err := f.open(nil); err != nil {

@@ -258,9 +258,15 @@ func (id *identity) check(c caller, protocol string) error {
 	return nil
 }
 
-// isMember tells whether the latest configuration names the node. A node that has no configuration
-// yet takes the word of whoever has a certificate for its cluster.
+// isMember tells whether the latest configuration names the node. That configuration may be older than the leader, from which alone this
+// node can get a newer one. So a node that is still joining takes the word of whoever has a certificate for its cluster, and any node
+// accepts the leader that a member has named.
 func (id *identity) isMember(c caller) bool {
 	ours := id.cluster()
-	return ours != "" && c.clusterID == ours && (id.members.empty() || id.members.has(c.nodeID))
+	if ours == "" || c.clusterID != ours {
+		return false
+	}
+	m := id.members
+	isJoining := m.empty() || (m.replaying.Load() && !m.starting() && !m.has(id.nodeID))
+	return isJoining || m.has(c.nodeID) || m.isNamedLeader(c.nodeID)
 }

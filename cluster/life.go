@@ -147,7 +147,10 @@ func (n *Node) targets() []target {
 // new address, and finds out whether it was left out.
 func (n *Node) location(ctx context.Context) (out bool, err error) {
 	own, member := n.members.byID(n.self.nodeID)
-	_, led := n.members.leader()
+	leader, led := n.members.leader()
+	if led && n.members.has(leader.nodeID) {
+		n.members.namedLeader.Store(nil)
+	}
 	moved := member && string(own.Address) != n.self.advertise
 	if moved || member && !led {
 		n.greetSeeds(ctx)
@@ -193,6 +196,9 @@ func (n *Node) leftOut(ctx context.Context) (out bool, err error) {
 		}
 		if err == nil && intro.ClusterID != "" && intro.Leader != "" {
 			if intro.Member {
+				if intro.NodeID == string(s.ID) {
+					n.members.namedLeader.Store(&intro.Leader)
+				}
 				return false, nil
 			}
 			out = out || !intro.Unproven

@@ -122,6 +122,7 @@ func newNode(c Config, dir *dataDir, log *raftLog) (*Node, error) {
 		return nil, err
 	}
 	m := &members{resuming: p.Joined}
+	m.replaying.Store(dir.now().Replaying)
 	id, err := newIdentity(p.NodeID, p.ClusterID, p.Replaces, c.Secret, c.Previous, m)
 	if err != nil {
 		return nil, err

@@ -83,6 +83,7 @@ func (n *Node) finishReplay() error {
 	if err := n.requireSecret(); err != nil {
 		return err
 	}
+	n.members.replaying.Store(false)
 	if n.self.dir.now().Replaying && n.config.FSM.Store.Flush() == nil {
 		_ = n.self.dir.change(func(p *location) { p.Replaying = false }) // otherwise the next start only checks the secret later
 	}

@@ -182,6 +182,14 @@ type members struct {
 	committed atomic.Pointer[committedMembership]
 	// heardTerm is the term of a new leader's heartbeat. While the disk hangs, raft stays in an earlier term, with its old leader.
 	heardTerm atomic.Uint64
+	replaying atomic.Bool // see location.Replaying
+	// namedLeader is the leader that another member follows. It is kept until this node follows a leader in its own configuration.
+	namedLeader atomic.Pointer[string]
+}
+
+func (m *members) isNamedLeader(nodeID string) bool {
+	named := m.namedLeader.Load()
+	return named != nil && *named == nodeID
 }
 
 func (m *members) servers() []raft.Server {
