@@ -267,7 +267,7 @@ screenshots: ## Make the pictures of the console for README and docs; needs Node
 	@KEYSTONE_MAIL_TO_LOG=false $(MAKE) --no-print-directory check-console ARGS="--pictures docs/images"
 
 docs: need-go ## Write the pages of docs that are made from the code
-	go test -tags $(TAGS) ./cmd/keystone -run 'TestPageOf' -update
+	$(GO_TEST) ./cmd/keystone -run 'TestPageOf' -update
 
 docs-site: build ## Write the documentation as web pages to bin/docs, which need no server
 	@rm -rf bin/docs
