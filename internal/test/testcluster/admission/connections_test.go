@@ -12,6 +12,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
 	"github.com/keystone-auth/keystone/internal/test/testradius"
@@ -22,7 +23,10 @@ import (
 // TestConnections checks what ends an open LDAP or RADIUS connection, and what administrators are told about it.
 func TestConnections(t *testing.T) {
 	t.Parallel()
-	e := &entrance{Cluster: testcluster.StartWith(t, 1, testcluster.WithProtocols)}
+	e := &entrance{Cluster: testcluster.StartWith(t, 1, func(c *node.Config) {
+		testcluster.WithProtocols(c)
+		c.Settings.URL = testcluster.Issuer // for passkeys
+	})}
 	if _, err := e.Leader().Operator().CreateRole(t.Context(), api.RoleRequest{Name: "auditor", Scopes: []string{"admin:audit"}}); err != nil {
 		t.Fatal(err)
 	}
