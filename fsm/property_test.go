@@ -363,6 +363,9 @@ func (s step) endingsHold(t *rapid.T) {
 		if s.after.Epoch.Index > session.Index { // kills the tokens of all sessions together
 			continue
 		}
+		if all, _ := s.revoked(iam.RevokedSessions, session.UserID.String()); all.Index > session.Index && all.Before >= s.now {
+			continue // endLater has revoked all sessions of the user, with their tokens
+		}
 		if _, ok := s.revoked(iam.RevokedSession, session.ID.String()); !ok {
 			t.Fatalf("%T ended session %v and left no revocation", s.cmd, session.ID)
 		}
