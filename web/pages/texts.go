@@ -158,6 +158,9 @@ type texts struct {
 		Account, SitePassword, OnlyHere, Profile, Passkeys, SetupCode, SetupCodeHint string
 		WrongSetupCode, Blocked, FeedExpired, ClockBehind                            string
 	}
+	Attention struct {
+		Notice string
+	}
 	Busy struct {
 		TryAgain, Retrying string
 	}
@@ -173,7 +176,7 @@ type texts struct {
 	}
 	Overview struct {
 		NoFactor, AddFactor, FactorFrom, SetUpFactor, SignInFactorFrom, ForgotWithoutMail, Passphrase, Join string
-		LastSignIn, LastSignInFrom, NoFailures, Failures, FailuresAtLeast, Attention                        string
+		LastSignIn, LastSignInFrom, NoFailures, Failures, FailuresAtLeast                                   string
 	}
 	Holder struct {
 		PasswordOptional, PasswordNeeded string
