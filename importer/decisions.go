@@ -24,7 +24,7 @@ const (
 )
 
 // answerMeanings explains each answer to the person who chooses.
-var answerMeanings = map[string]string{
+var answerMeanings = map[string]string{ //nolint:gosec // explanations, not passwords
 	accessBlocked:       "users can't sign in if it is true or set",
 	accessAllowed:       "users can't sign in if it is false or empty",
 	accessDeleted:       "users count as deleted if it is true or set",

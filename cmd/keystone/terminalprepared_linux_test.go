@@ -45,7 +45,7 @@ var credentialChanges = []terminalChange{
 
 // brakeChanges need a directory from which many people have vanished.
 var brakeChanges = []terminalChange{
-	{"provider confirm-leavers ldap", `Confirmed\. Keystone will suspend the missing people at its next check of the directory\.`},
+	{"provider confirm-leavers ldap", `Confirmed\. Everybody who is missing from the directory is suspended\.`},
 	{"provider delete ldap --yes", ""},
 }
 
