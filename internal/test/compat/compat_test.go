@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/test/release"
@@ -13,8 +14,10 @@ import (
 
 func TestPromises(t *testing.T) {
 	program := release.Build(t, release.Root(t))
+	var waiting sync.WaitGroup // the recording is idle for minutes, so it takes no place among the parallel tests
+	defer waiting.Wait()
+	waiting.Go(func() { t.Run("next recording", func(t *testing.T) { testNextRecording(t, program) }) })
 	t.Run("programs", func(t *testing.T) { testProgramsKeepWorking(t, program) })
-	t.Run("next recording", func(t *testing.T) { testNextRecording(t, program) })
 	t.Run("data", func(t *testing.T) {
 		withClock := buildWithClock(t)
 		for _, r := range release.All() {

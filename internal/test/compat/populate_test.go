@@ -50,6 +50,9 @@ func populate(n *node, routes object, path func(string) string) facts {
 		n.call(operator, "POST "+admin+"/cluster/key-replacement/cancel", "")
 	}
 	f.Issuers = n.issuers(f)
+	if routes[admin+"/attention"] != nil {
+		populateAlert(n)
+	}
 	n.stop() // which stores the counters and audit entries that wait in memory
 	n.start()
 	for _, question := range questions {

@@ -14,7 +14,6 @@ import (
 // logs that package fsm records, whose test requires every command, and compares the hash of the rows that it writes.
 var onlyInRecordedLogs = map[string]string{
 	"acme":            "needs a certificate authority",
-	"alerts":          "needs a fault that lasts for minutes",
 	"locks":           "held while a certificate is ordered or a file is applied",
 	"notices":         "deleted when the logout token is delivered",
 	"sweep":           "deleted when the leader has removed what has ended",
