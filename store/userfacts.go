@@ -4,9 +4,8 @@ import (
 	"bytes"
 	"errors"
 
-	"golang.org/x/text/unicode/norm"
-
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/search"
 )
 
 // userFacts holds the fields that user lists are filtered and sorted by. Its slices are read-only, and valid only as long as the row.
@@ -37,7 +36,7 @@ func (f *userFacts) appendText(text []byte) []byte {
 	if all < 0x80 {
 		return text
 	}
-	return norm.NFC.AppendString(text[:begin], iam.Fold(string(text[begin:])))
+	return append(text[:begin], search.Fold(string(text[begin:]))...)
 }
 
 // lower is the lower case of ASCII letters, and every other byte itself.

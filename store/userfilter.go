@@ -7,11 +7,12 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/search"
 )
 
 // UserFilter says which users FindUsers is about. The zero value lets everybody through.
 type UserFilter struct {
-	// Text must be folded and in NFC. It matches part of a name or email address, or a whole external id.
+	// Text must be folded and in NFC. It matches a whole external id, or its words match parts of the names and the email address.
 	Text string
 	Role iam.ID // zero: any
 	// Inheritors have Role through a group. Members, unless nil, are the only ones to let through.
@@ -69,7 +70,16 @@ func (f *userFacts) hashExternal() uint64 {
 }
 
 func (f *UserFilter) fits(u searchedUser) bool {
-	return u.text != nil && f.fitsState(&u.state) && f.fitsGroups(u.id, &u.state) && (bytes.Contains(u.text, []byte(f.Text)) || u.external == hashFolded(f.Text))
+	return u.text != nil && f.fitsState(&u.state) && f.fitsGroups(u.id, &u.state) && (containsWords(u.text, search.Words(f.Text)) || u.external == hashFolded(f.Text))
+}
+
+func containsWords(text []byte, words []string) bool {
+	for _, word := range words {
+		if !bytes.Contains(text, []byte(word)) {
+			return false
+		}
+	}
+	return true
 }
 
 func (f *UserFilter) fitsState(u *userState) bool {

@@ -11,6 +11,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/search"
 )
 
 // usersAtOnce is how many users are read in one view of the state, so that no view grows old.
@@ -167,21 +168,24 @@ func (b *userBlock) find(f *UserFilter, fn func(iam.ID)) {
 	if !slices.Contains(fits, true) {
 		return
 	}
-	text, external := []byte(f.Text), hashFolded(f.Text)
-	next := func(from int) int { // place of the next match
-		if at := bytes.Index(b.text[from:], text); at >= 0 {
+	external := hashFolded(f.Text)
+	words := search.Words(f.Text)
+	first := []byte(words[0])
+	next := func(from int) int { // the next place of the first word
+		if at := bytes.Index(b.text[from:], first); at >= 0 {
 			return from + at
 		}
 		return len(b.text)
 	}
 	at := next(0)
+	end := 0
 	for i, id := range b.ids {
-		end := int(b.ends[i])
-		matches := at < end
-		if matches {
+		begin := end
+		end = int(b.ends[i])
+		matches := b.external != nil && b.external[i] == external
+		if at < end {
+			matches = matches || containsWords(b.text[begin:end], words[1:])
 			at = next(end)
-		} else {
-			matches = b.external != nil && b.external[i] == external
 		}
 		if matches && fits[b.states[i]] && f.fitsGroups(id, &b.distinct[b.states[i]]) {
 			fn(id)
@@ -253,6 +257,7 @@ func (x *userIndex) now() ([]*userBlock, tree[searchedUser]) {
 func (x *userIndex) build(s *Store) error {
 	changed := libraryTree[searchedUser]{btree.NewBTreeG(func(a, b searchedUser) bool { return compareIDs(a.id, b.id) < 0 })}
 	x.mu.Lock()
+	x.blocks = nil      // an index that was finished just now would lack the changes that are dropped here
 	x.changed = changed // before the first user is read, so that no change is missed
 	tooMany := x.tooMany
 	x.mu.Unlock()

@@ -4,17 +4,15 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
-	"golang.org/x/text/unicode/norm"
-
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/search"
 )
 
-// search returns the ids that a filter leads to, and those of a look at each user.
-func search(t *testing.T, s *Store, f UserFilter) (got, want []iam.ID) {
+// findBothWays returns the ids that a filter leads to, and those of a look at each user.
+func findBothWays(t *testing.T, s *Store, f UserFilter) (got, want []iam.ID) {
 	t.Helper()
 	if err := s.FindUsers(t.Context(), &f, func(id iam.ID) { got = append(got, id) }); err != nil {
 		t.Fatal(err)
@@ -23,8 +21,8 @@ func search(t *testing.T, s *Store, f UserFilter) (got, want []iam.ID) {
 	is := func(want *bool, got bool) bool { return want == nil || *want == got }
 	view(t, s, func(r *Reader) {
 		for _, u := range r.Users(iam.ID{}, 1000) {
-			names := norm.NFC.String(iam.Fold(strings.Join([]string{u.Username, u.Email, u.DisplayName, strings.TrimLeft(u.FirstName+" "+u.LastName, " ")}, "\x00")))
-			if (strings.Contains(names, f.Text) || iam.Fold(u.ExternalID) == f.Text) && is(f.Active, u.Active) && is(f.Verified, u.Verified) &&
+			named := search.Matches(f.Text, u.Username, u.Email, u.DisplayName, u.FirstName, u.LastName)
+			if (named || iam.Fold(u.ExternalID) == f.Text) && is(f.Active, u.Active) && is(f.Verified, u.Verified) &&
 				is(f.Locked, u.LockedUntil > f.Now) && (f.Role.IsZero() || slices.Contains(u.Roles, f.Role)) {
 				want = append(want, u.ID)
 			}
@@ -71,11 +69,11 @@ func TestFindUsers(t *testing.T) {
 	compare := func() {
 		t.Helper()
 		filters := []UserFilter{{}, {Active: &yes}, {Verified: &no}, {Locked: &yes, Now: 1}, {Role: id(2)}, {Text: "ann", Active: &no}, {Text: "user", Role: id(1), Locked: &no}}
-		for _, text := range []string{"ann", "user1", "a", "gr\u00f6\u00df", "kelvin", "n b", "key1", "key", "@", "nobody"} {
+		for _, text := range []string{"ann", "user1", "a", "gr\u00f6\u00df", "kelvin", "n b", "bo ann", "grosse user1", "key1", "key", "@", "nobody"} {
 			filters = append(filters, UserFilter{Text: text})
 		}
 		for _, f := range filters {
-			if got, want := search(t, s, f); !slices.Equal(got, want) {
+			if got, want := findBothWays(t, s, f); !slices.Equal(got, want) {
 				t.Fatalf("%+v leads to %v, want %v", f, got, want)
 			}
 		}
@@ -101,7 +99,7 @@ func TestFindUsers(t *testing.T) {
 		s.DropUserIndex(0)
 		var both sync.WaitGroup
 		both.Go(change)
-		both.Go(func() { _, _ = search(t, s, UserFilter{}) })
+		both.Go(func() { _, _ = findBothWays(t, s, UserFilter{}) })
 		both.Wait()
 		compare()
 	}
@@ -113,7 +111,7 @@ func TestSearchMemory(t *testing.T) {
 	s.SearchMemory = 300
 	compare := func(kept bool) {
 		t.Helper()
-		got, want := search(t, s, UserFilter{Text: "ann"})
+		got, want := findBothWays(t, s, UserFilter{Text: "ann"})
 		if len(want) != 1 || !slices.Equal(got, want) {
 			t.Errorf("%v, want %v", got, want)
 		}

@@ -3,10 +3,10 @@ package admin
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
+	"github.com/keystone-auth/keystone/internal/text/search"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -32,7 +32,7 @@ func (a *API) named(ctx context.Context, text string) ([]string, error) {
 	}
 	err = a.Store.View(func(r *store.Reader) error {
 		add := func(name, ref string) {
-			if strings.Contains(iam.Fold(name), text) {
+			if search.Matches(text, name) {
 				refs = append(refs, ref)
 			}
 		}

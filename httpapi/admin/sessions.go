@@ -26,7 +26,7 @@ func (a *API) sessionRoutes() []engine.Route {
 				Query: []engine.Parameter{
 					{Name: "after", Text: "The value of `next` in the previous response.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "per_page", Text: "Maximum number of results.", Schema: engine.Object{{"type", "integer"}, {"minimum", 1}, {"maximum", 100}, {"default", 20}}},
-					{Name: "search", Text: "Only sessions that contain this text in the IP address, the user agent or the username.", Schema: engine.Object{{"type", "string"}}},
+					{Name: "search", Text: "Only sessions that contain these words in the IP address, the user agent or the username.", Schema: engine.Object{{"type", "string"}}},
 					browsersParameter,
 					{Name: "client_id", Text: "Only sessions of this application.", Schema: engine.Object{{"type", "string"}}},
 				},

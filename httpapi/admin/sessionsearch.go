@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi/render"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/search"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -85,7 +86,7 @@ func (q sessionSearch) pageAfter(after iam.ID) api.UserSessions {
 
 func (q sessionSearch) matchingUser(id iam.ID, ip, userAgent string) (iam.User, bool) {
 	user, _ := q.state.User(id)
-	return user, strings.Contains(iam.Fold(ip+" "+userAgent+" "+user.Username), q.text)
+	return user, search.Matches(q.text, ip, userAgent, user.Username)
 }
 
 func (q sessionSearch) withUser(s api.Session, user iam.User) api.UserSession {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/search"
 )
 
 // List is which part of a list is asked for, and in which order.
@@ -75,9 +76,9 @@ func (x *Exchange) List(fields ...string) (List, error) {
 // Query is a parameter of the query; empty: there is none.
 func (x *Exchange) Query(name string) string { return string(x.HTTP.QueryArgs().Peek(name)) }
 
-// Finds tells whether one of the texts holds what is searched for, in any letter case.
+// Finds tells whether the texts match the search.
 func (q List) Finds(texts ...string) bool {
-	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(iam.Fold(text), q.Search) })
+	return search.Matches(q.Search, texts...)
 }
 
 // compare is the order of the list.

@@ -98,7 +98,7 @@ func securitySchemes(permissions []string) engine.Object {
 var sharedParameters = map[string]engine.Object{
 	"page":     {{"name", "page"}, {"in", "query"}, {"description", "Page number, starting at 1."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}, {"default", 1}}}},
 	"per_page": {{"name", "per_page"}, {"in", "query"}, {"description", "Number of results on a page."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}, {"maximum", 100}, {"default", 20}}}},
-	"search":   {{"name", "search"}, {"in", "query"}, {"description", "Only results that contain this text, ignoring case. `%` and `_` are not wildcards."}, {"schema", engine.Object{{"type", "string"}}}},
+	"search":   {{"name", "search"}, {"in", "query"}, {"description", "Only results that contain these words, in any order, ignoring case and accents. `%` and `_` are not wildcards."}, {"schema", engine.Object{{"type", "string"}}}},
 	"cursor":   {{"name", "cursor"}, {"in", "query"}, {"description", "The `next_cursor` of the previous page. No result is skipped or repeated, even if the list changes in the meantime. If you send a cursor, the parameter `page` is ignored."}, {"schema", engine.Object{{"type", "string"}, {"maxLength", engine.MaxCursor}}}},
 	"IdempotencyKey": {
 		{"name", "Idempotency-Key"},

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -13,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
 	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/test/testlogin"
+	"github.com/keystone-auth/keystone/internal/text/search"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -74,9 +74,9 @@ func TestFindUsers(t *testing.T) {
 func expected(all []iam.User, q accounts.UserQuery) (ids []iam.ID) {
 	var left []iam.User
 	for _, u := range all {
-		text := iam.Fold(u.Username + "\x00" + u.Email + "\x00" + u.FirstName + " " + u.LastName)
+		named := search.Matches(q.Search, u.Username, u.Email, u.FirstName, u.LastName)
 		is := func(want *bool, got bool) bool { return want == nil || *want == got }
-		if strings.Contains(text, q.Search) && is(q.Active, u.Active) && is(q.Verified, u.Verified) && is(q.Locked, false) && (q.Role == "" || q.Role == "user" && len(u.Roles) > 0) {
+		if named && is(q.Active, u.Active) && is(q.Verified, u.Verified) && is(q.Locked, false) && (q.Role == "" || q.Role == "user" && len(u.Roles) > 0) {
 			left = append(left, u)
 		}
 	}

@@ -1,0 +1,52 @@
+// Package search matches what people type into a search field. It ignores case, accents and the order of words, so it must never be
+// used to identify anybody.
+package search
+
+import (
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// plainLetters replaces the letters that Unicode does not split into a base letter and an accent.
+var plainLetters = strings.NewReplacer(
+	"ß", "ss", "æ", "ae", "œ", "oe", "þ", "th", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "ħ", "h", "ı", "i", "ς", "σ", "’", "'", "ʼ", "'",
+)
+
+// Fold returns the form in which texts are compared.
+func Fold(text string) string {
+	lower := strings.ToLower(norm.NFKD.String(text))
+	return norm.NFC.String(plainLetters.Replace(strings.Map(dropAccent, lower)))
+}
+
+// dropAccent keeps the marks of scripts such as Devanagari and Thai, where they are vowels.
+func dropAccent(r rune) rune {
+	if r >= '\u0300' && r <= '\u036f' {
+		return -1
+	}
+	return r
+}
+
+// Words returns the folded words that a text must contain to match a query. There is always at least one.
+func Words(query string) []string {
+	words := strings.FieldsFunc(Fold(query), func(r rune) bool { return unicode.IsSpace(r) || r == ',' })
+	if len(words) == 0 { // a comma alone must not find everybody
+		return []string{query}
+	}
+	return words
+}
+
+// Matches tells whether each word of the query is in one of the texts.
+func Matches(query string, texts ...string) bool {
+	if query == "" {
+		return true
+	}
+	folded := Fold(strings.Join(texts, "\n"))
+	for _, word := range Words(query) {
+		if !strings.Contains(folded, word) {
+			return false
+		}
+	}
+	return true
+}

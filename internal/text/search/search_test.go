@@ -1,0 +1,41 @@
+package search
+
+import "testing"
+
+func TestMatches(t *testing.T) {
+	for _, c := range []struct {
+		query, text string
+		want        bool
+	}{
+		{"jose garcia", "José García", true},
+		{"JOSÉ", "Jose\u0301", true},
+		{"josé", "Jose", true},
+		{"hopper grace", "Grace Hopper", true},
+		{" Hopper,\u00a0Grace ", "Grace Brewster Hopper", true},
+		{"lukasz strasse", "Łukasz Straße", true},
+		{"ipek yilmaz", "İpek Yılmaz", true},
+		{"nguyen duc", "Nguyễn Đức", true},
+		{"o'brien", "O’Brien", true},
+		{"ΝΙΚΟΣ", "Νίκος", true},
+		{"ﾔﾏﾀﾞ", "ヤマダ", true},
+		{"", "anybody", true},
+		{"ヤマタ", "ヤマダ", false},
+		{"कुमार", "कमर", false},
+		{"grace hill", "Grace Hopper", false},
+		{",", "Grace Hopper", false},
+		{"\u0301", "Grace Hopper", false},
+	} {
+		if got := Matches(c.query, c.text); got != c.want {
+			t.Errorf("%q finds %q: %t", c.query, c.text, got)
+		}
+	}
+}
+
+func FuzzTextFindsItself(f *testing.F) {
+	f.Add("García, José")
+	f.Fuzz(func(t *testing.T, text string) {
+		if name := "a " + text; !Matches(name, name) {
+			t.Errorf("%q does not find itself", name)
+		}
+	})
+}
