@@ -52,7 +52,7 @@ If some rows cannot be imported, the command reports them and imports the rest.`
   keystone import --from people.csv --column "Staff number=username" --invite links.csv
   keystone import --mapping mapping.yaml --on-conflict rename
   keystone import --url https://a.example.org,https://b.example.org --token-file token`,
-		Args: cobra.NoArgs,
+		Args: refuseBareSource,
 	}))
 	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()

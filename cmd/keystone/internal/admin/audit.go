@@ -137,7 +137,8 @@ func printEvents(cmd *cobra.Command, all api.AuditEvents) error {
 			Dash(e.ClientID), Dash(cause),
 		})
 	}
-	return cli.Present(cmd, all, table.Row{"sequence", "time", "type", "times", "actor", "target", "result", "from", "application", "cause"}, rows)
+	header := table.Row{cli.Optional("sequence"), "time", "type", "times", "actor", "target", "result", cli.Optional("from"), cli.Optional("application"), "cause"}
+	return cli.Present(cmd, all, header, rows)
 }
 
 // nameOrID prefers the name of a user or another row. It keeps the reference of a client, whose prefix tells it from the operator, and

@@ -154,7 +154,7 @@ func listMembers(ctx context.Context, cmd *cobra.Command, c *client.Client, name
 	for _, m := range all.Members {
 		rows = append(rows, table.Row{m.Username, m.Email, yes(m.IsActive && m.NoAccess == ""), m.ID, shownSource(m.MembershipTerms), shownEnd(m.MembershipTerms)})
 	}
-	return cli.Present(cmd, all, table.Row{"username", "email", "active", "id", "source", "ends"}, rows)
+	return cli.Present(cmd, all, table.Row{"username", "email", "active", cli.Optional("id"), "source", "ends"}, rows)
 }
 
 func groupAddCommand() *cobra.Command {

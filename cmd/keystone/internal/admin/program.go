@@ -63,7 +63,7 @@ func withDryRun(cmd *cobra.Command) *cobra.Command {
 func listing(short, example, sorts string, show func(ctx context.Context, cmd *cobra.Command, c *client.Client, q client.ListQuery) error) *cobra.Command {
 	q := client.ListQuery{PerPage: 100, Filters: map[string]string{}}
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{Use: "list", Short: short, Example: example, Args: cobra.NoArgs}))
-	cmd.Flags().StringVar(&q.Search, "search", "", "only entries whose name or description contains this text")
+	cmd.Flags().StringVar(&q.Search, "search", "", "only entries whose name or description contains these words")
 	cmd.Flags().StringVar(&q.Sort, "sort", "", "sort order, as FIELD,asc or FIELD,desc, where FIELD is "+sorts)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return show(ctx, cmd, c, q) })

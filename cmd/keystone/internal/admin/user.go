@@ -62,12 +62,14 @@ func userListCommand() *cobra.Command {
 		Args: cobra.NoArgs,
 	}))
 	f := cmd.Flags()
-	f.StringVar(&q.Search, "search", "", "only users whose name or email address contains this text")
+	f.StringVar(&q.Search, "search", "", "only users whose name or email address contains these words, in any order and with or without accents")
 	f.StringVar(&q.Role, "role", "", "only users with this role")
 	f.StringVar(&q.Group, "group", "", "only members of this group, or of groups inside it")
 	f.StringVar(&state, "state", "", "only users in this state: "+userStates)
 	f.StringVar(&q.Sort, "sort", "", "sort order, as FIELD,asc or FIELD,desc. FIELD is username, email, created_at or last_login")
 	f.BoolVar(&all, "all", false, "list all users instead of the first hundred")
+	f.Bool("csv", false, "print all matching users as CSV, for spreadsheets")
+	cmd.MarkFlagsMutuallyExclusive("csv", "json")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := readState(&q, state); err != nil {
 			return err
@@ -117,13 +119,17 @@ func listUsers(ctx context.Context, cmd *cobra.Command, c *client.Client, q clie
 	if err != nil {
 		return err
 	}
-	for all && list.NextCursor != nil {
+	asCSV, _ := cmd.Flags().GetBool("csv")
+	for (all || asCSV) && list.NextCursor != nil {
 		q.Cursor = *list.NextCursor
 		more, err := c.Users(ctx, q)
 		if err != nil {
 			return err
 		}
 		list.Users, list.NextCursor = append(list.Users, more.Users...), more.NextCursor
+	}
+	if asCSV {
+		return writeUsersCSV(cli.Data(cmd.OutOrStdout()), list.Users)
 	}
 	rows := make([]table.Row, 0, len(list.Users))
 	for _, u := range list.Users {
@@ -133,7 +139,7 @@ func listUsers(ctx context.Context, cmd *cobra.Command, c *client.Client, q clie
 		}
 		rows = append(rows, table.Row{u.Username, u.Email, state, strings.Join(u.Roles, " "), u.CreatedAt.Format("2006-01-02 15:04"), u.ID})
 	}
-	if err := cli.Present(cmd, list, table.Row{"username", "e-mail", "state", "roles", "created", "id"}, rows); err != nil {
+	if err := cli.Present(cmd, list, table.Row{"username", "e-mail", "state", "roles", cli.Optional("created"), cli.Optional("id")}, rows); err != nil {
 		return err
 	}
 	if n := list.Total - len(list.Users); n > 0 && list.NextCursor != nil {

@@ -27,6 +27,9 @@ func KnownCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
+	if meant := bySynonym(cmd, args); meant != nil {
+		return fmt.Errorf("there is no command %s %s: did you mean %s?", cmd.CommandPath(), args[0], meant.CommandPath())
+	}
 	var names []string
 	for _, c := range cmd.Commands() {
 		if c.IsAvailableCommand() {

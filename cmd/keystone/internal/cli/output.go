@@ -62,7 +62,7 @@ func Present(cmd *cobra.Command, answer any, header table.Row, rows []table.Row)
 // UTC is a time as tables show it.
 func UTC(t time.Time) string { return t.UTC().Format(time.DateTime + " UTC") }
 
-// Table prints rows for people.
+// Table prints rows for people. At a terminal, it fits them into the window.
 func Table(w io.Writer, header table.Row, rows []table.Row) {
 	for _, row := range rows {
 		for i, cell := range row {
@@ -74,7 +74,16 @@ func Table(w io.Writer, header table.Row, rows []table.Row) {
 			}
 		}
 	}
+	if width := terminalWidth(w); width > 0 {
+		printFitted(w, header, rows, width)
+		return
+	}
+	renderTable(w, header, rows, nil)
+}
+
+func renderTable(w io.Writer, header table.Row, rows []table.Row, columns []table.ColumnConfig) {
 	t := table.NewWriter()
+	t.SetColumnConfigs(columns)
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(w)
 	t.AppendHeader(header)

@@ -1,0 +1,27 @@
+package admin
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// adviseNextStep ends the output of keystone client create at a terminal.
+func adviseNextStep(cmd *cobra.Command, c api.Client) {
+	const thenLook = " To see whether it worked, run:\n  %s"
+	signIns := sameNode(cmd, "keystone audit sign-ins --client "+cli.ShellWord(c.ClientID))
+	switch {
+	case c.Protocol.Value == iam.ProtocolRADIUS:
+		cli.Announce(cmd, "\nNext, enter these values on the access point, gateway or switch, and connect."+thenLook, signIns)
+	case c.Linux.Value:
+		cli.Announce(cmd, "\nNext, set up a host as shown above, and log in there."+thenLook, signIns)
+	case c.Protocol.Value == iam.ProtocolLDAP, c.SAML != nil:
+		cli.Announce(cmd, "\nNext, enter these values in the application and sign in there."+thenLook, signIns)
+	case len(c.RedirectURIs) == 0: // otherwise explainConnection has named the next step
+		cli.Announce(cmd, "\nNext, give these values to the service. Every node serves a guide with sample code:\n"+
+			"  /docs/guide/connect/check-tokens.html          if it is an API\n"+
+			"  /docs/guide/connect/service-credentials.html   if it calls an API")
+	}
+}

@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/jedib0t/go-pretty/v6/text"
+)
+
+func TestTablesFitAndKeepWordsWhole(t *testing.T) {
+	const id = "0198c0de-7a11-7000-8000-0123456789ab"
+	header := table.Row{"name", "scopes", "last used", "users", Optional("id")}
+	rows := []table.Row{
+		{"admin", strings.Repeat("admin:users read:cluster ", 12), "2026-01-02 03:04:05", 12, id},
+		{"開発部 山田", "first\nsecond", "-", 0, id},
+	}
+	var piped strings.Builder
+	Table(&piped, header, rows)
+	for width := 40; width < 420; width++ {
+		var out strings.Builder
+		printFitted(&out, header, rows, width)
+		shown := out.String()
+		if text.LongestLineLen(shown) > width {
+			t.Fatalf("wider than %d:\n%s", width, shown)
+		}
+		if text.LongestLineLen(piped.String()) <= width && shown != piped.String() {
+			t.Fatalf("a table that fits was changed:\n%s", shown)
+		}
+		if strings.Contains(shown, id) == strings.Contains(shown, "Not shown: id.") {
+			t.Fatalf("the note about the ID is wrong:\n%s", shown)
+		}
+		for _, row := range rows {
+			for word := range strings.FieldsSeq(fmt.Sprintln(row[:4]...)) {
+				if !strings.Contains(shown, word) {
+					t.Fatalf("%s is missing:\n%s", word, shown)
+				}
+			}
+		}
+	}
+}
+
+func TestLongSecretStaysOnOneLine(t *testing.T) {
+	secret := strings.Repeat("x", 90)
+	var out strings.Builder
+	printFitted(&out, table.Row{"field", "value"}, []table.Row{{"name", "Shop"}, {"secret", secret}}, 80)
+	if want := "name: Shop\nsecret:\n  " + secret + "\n"; out.String() != want {
+		t.Errorf("got:\n%swant:\n%s", &out, want)
+	}
+}
