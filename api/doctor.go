@@ -17,6 +17,8 @@ type Checkup struct {
 	Node string `json:"node"`
 	// When the checks ran.
 	CheckedAt time.Time `json:"checked_at"`
+	// Whether `keystone dev` runs this cluster.
+	Trial bool `json:"trial,omitzero"`
 }
 
 // Finding is one result of `keystone doctor`: a problem, a risk or a next step.

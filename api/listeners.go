@@ -35,6 +35,8 @@ type ClusterListeners struct {
 	Listeners []NodeListener `json:"listeners"` // One entry for each node and each protocol that is turned on for it.
 	// The nodes that did not answer, because they are down or run an older release.
 	SilentNodes []string `json:"silent_nodes"`
+	// Whether `keystone dev` runs this cluster. Each node then listens on loopback ports of its own.
+	Trial bool `json:"trial,omitzero"`
 }
 
 // NodeListener is one protocol on one node.

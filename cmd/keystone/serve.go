@@ -49,6 +49,8 @@ To create the first administrator, run keystone admin create.`,
 		Args: cobra.NoArgs,
 	}
 	config.AddFlags(cmd.Flags())
+	trial := cmd.Flags().StringToInt("trial", nil, "set by keystone dev: the node's loopback port for each protocol")
+	cmd.Flags().Lookup("trial").Hidden = true
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := config.Load(cmd.Flags(), os.Environ())
 		if err != nil {
@@ -57,6 +59,7 @@ To create the first administrator, run keystone admin create.`,
 		c.Node.KitSettings = kitSettings(cmd.Flags(), c)
 		sources, _ := config.OpenSources(cmd.Flags(), os.Environ()) // c was loaded from them
 		c.Node.ShownSettings = shownSettings(sources)
+		c.Node.TrialPorts = *trial
 		c.Node.ExamineEvery = alerts.Every
 		return serve(cmd.Context(), c, queueStderr(cmd))
 	}

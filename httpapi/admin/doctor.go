@@ -13,7 +13,8 @@ func (a *API) doctorRoutes() []engine.Route {
 	examiner := &doctor.Doctor{Store: a.Store, View: a.View, Local: a.Local}
 	checkup := func(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Checkup, error) {
 		findings, err := examiner.Examine(x.Caller.Permissions(), a.Cluster.Status(ctx), x.Now.Std())
-		return api.Checkup{Findings: findings, Node: a.Node, CheckedAt: x.Now.Std()}, err
+		trial := a.Local != nil && a.Local().Trial
+		return api.Checkup{Findings: findings, Node: a.Node, CheckedAt: x.Now.Std(), Trial: trial}, err
 	}
 	attention := func(ctx context.Context, _ *engine.Exchange, _ engine.Nothing) (api.Attention, error) {
 		return a.Attention(ctx), nil

@@ -21,6 +21,7 @@ func (n *Node) localFacts() doctor.Local {
 	facts.RADIUSDrops, facts.OutdatedSecrets = n.radiusDrops, n.outdatedSecrets
 	facts.Authorities, facts.ClientCertificateEnd, facts.WorkloadBearerEnd = n.fileAuthorities(), n.tokens.ClientCertificateEnd, n.tokens.Login.Vault.WorkloadBearerEnd
 	facts.Listeners = func() api.ClusterListeners { return n.clusterListeners(context.Background()) }
+	facts.Trial = n.isTrial()
 	facts.Hashing = n.hashingConditions
 	facts.TryPublicURL = n.tryPublicURL
 	facts.UntoldLogouts = n.outbox.Untold

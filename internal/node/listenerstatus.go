@@ -47,7 +47,7 @@ func (n *Node) clusterListeners(ctx context.Context) api.ClusterListeners {
 	defer cancel()
 	reports, _ := askAllNodes(ctx, n, listenersPath, n.cluster.Applied(), n.listenersHere)
 	slices.SortFunc(reports, func(a, b listenerReport) int { return cmp.Compare(a.Node, b.Node) })
-	all := api.ClusterListeners{Listeners: []api.NodeListener{}, SilentNodes: n.cluster.MemberNames()}
+	all := api.ClusterListeners{Listeners: []api.NodeListener{}, SilentNodes: n.cluster.MemberNames(), Trial: n.isTrial()}
 	for _, r := range reports {
 		all.Listeners = append(all.Listeners, r.Listeners...)
 		all.SilentNodes = slices.DeleteFunc(all.SilentNodes, func(name string) bool { return name == r.Node })

@@ -62,6 +62,9 @@ type Config struct {
 	Protocols     authority.Addresses
 	ListenerHosts []string
 	Published     authority.PublishedPorts
+	// TrialPorts is set only for the nodes of keystone dev, which share a machine. A protocol that the cluster turns on gets its port from
+	// here, on the loopback address.
+	TrialPorts map[string]int
 
 	// Bind and Advertise are host:port of the cluster port; without them the node is alone.
 	Bind, Advertise string

@@ -205,10 +205,7 @@ func (n *Node) followListenerSettings() (running bool) {
 	}
 	ports := n.authority.Settings().Listeners
 	for _, s := range p.sockets { // all close first, because two may have swapped their ports
-		wanted := ""
-		if port := s.clusterPort(ports); port != 0 {
-			wanted = fmt.Sprintf(":%d", port)
-		}
+		wanted := n.addressForProtocol(s.protocol, s.clusterPort(ports))
 		if s.own == "" && s.wanted != wanted {
 			s.close()
 			s.wanted = wanted
@@ -227,6 +224,22 @@ func (n *Node) followListenerSettings() (running bool) {
 	}
 	n.publishProtocols()
 	return true
+}
+
+func (n *Node) isTrial() bool { return len(n.config.TrialPorts) > 0 }
+
+// addressForProtocol returns where the node listens, given the cluster's port for a protocol. "" means nowhere.
+func (n *Node) addressForProtocol(protocol string, port uint16) string {
+	switch trialPort := n.config.TrialPorts[protocol]; {
+	case port == 0:
+		return ""
+	case !n.isTrial():
+		return fmt.Sprintf(":%d", port)
+	case trialPort == 0: // accounting, which the RADIUS port answers too
+		return ""
+	default:
+		return fmt.Sprintf("127.0.0.1:%d", trialPort)
+	}
 }
 
 func explainListenError(address string, err error) string {

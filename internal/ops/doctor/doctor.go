@@ -54,6 +54,7 @@ type Local struct {
 
 	Mail, MailToLog bool
 	NoLimits        bool
+	Trial           bool // keystone dev runs it
 	Alone           bool // its configuration names no other node
 	ApplyFailed     bool // the file that it applies at its start was refused
 

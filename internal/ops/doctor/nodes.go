@@ -105,7 +105,7 @@ func (e *examination) checkSettings() {
 		lockoutOff:             e.settings.Lockout.Attempts == 0,
 		rateLimitsOff:          e.local.NoLimits || e.settings.Rates.Login.Count == 0,
 		applyFailed:            e.local.ApplyFailed,
-		mailToLog:              e.local.MailToLog,
+		mailToLog:              e.local.MailToLog && !e.local.Trial,
 		verificationNoMail:     e.settings.Registration == iam.RegistrationVerified && !e.local.Mail,
 	} {
 		if applies {

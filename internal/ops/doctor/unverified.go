@@ -12,8 +12,8 @@ const addressesUnverified code = "addresses_unverified"
 const maxAddressesChecked = 10_000
 
 var addressesUnverifiedText = text{
-	addressesUnverified, next, "%d {user has|users have} an unverified email address.",
-	"Keystone does not pass unverified addresses to websites behind a proxy. Many applications also refuse users whose address is unverified. If your organization assigned these addresses, mark them as verified.",
+	addressesUnverified, next, "%d {person has|people have} an unconfirmed email address.",
+	"Keystone does not pass unconfirmed addresses to websites behind a proxy. Many applications also refuse people whose address is unconfirmed. If your organization assigned these addresses, mark them as confirmed.",
 	"keystone user verify-addresses example.com", "people/add.html#email-addresses",
 }
 

@@ -101,7 +101,7 @@ func (f *fleet) arguments(n devNode) []string {
 	for i, peer := range f.dev.Nodes {
 		initial[i] = peer.Name + "=" + peer.clusterAddress()
 	}
-	args := []string{"serve", "--name", n.Name, "--data", f.dev.Folder(n), "--http", n.address()}
+	args := []string{"serve", "--name", n.Name, "--data", f.dev.Folder(n), "--http", n.address(), f.dev.Protocols[n.Name].trialFlag()}
 	if n.ClusterPort != 0 {
 		args = append(args, "--cluster", n.clusterAddress(), "--initial", strings.Join(initial, ","))
 	}

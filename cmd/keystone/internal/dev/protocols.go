@@ -22,6 +22,11 @@ type protocolPorts struct {
 	RadSec int `json:"radsec"`
 }
 
+// trialFlag tells a node which ports to use if somebody turns a protocol on.
+func (p protocolPorts) trialFlag() string {
+	return fmt.Sprintf("--trial=ldap=%d,ldaps=%d,radius=%d,radsec=%d", p.LDAP, p.LDAPS, p.RADIUS, p.RadSec)
+}
+
 // devReportProtocols are the addresses of one node in a Report.
 type devReportProtocols struct {
 	LDAP   string `json:"ldap,omitempty"`   // a URL
@@ -35,10 +40,7 @@ func (o devOptions) wantsProtocols() bool { return o.ldap || o.radius }
 func localAddress(port int) string { return devNode{Port: port}.address() }
 
 // claimProtocolPorts gives each node its ports of the last start, or others if those are in use.
-func (d *Cluster) claimProtocolPorts(o devOptions) {
-	if !o.wantsProtocols() {
-		return
-	}
+func (d *Cluster) claimProtocolPorts() {
 	if d.Protocols == nil {
 		d.Protocols = map[string]protocolPorts{}
 	}

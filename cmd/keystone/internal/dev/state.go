@@ -188,7 +188,7 @@ func (d *Cluster) prepare(o devOptions) error {
 	if err := d.claimDemoPorts(o); err != nil {
 		return err
 	}
-	d.claimProtocolPorts(o)
+	d.claimProtocolPorts()
 	return d.save()
 }
 
