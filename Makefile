@@ -258,13 +258,14 @@ console: api-types ## Build the administration console, which is committed in we
 
 check-console: build need-browser ## Use the console with Chromium as administrators do; needs Node.js
 	node web/pages/check/console.js bin/keystone $(ARGS)
+	$(if $(ARGS),,node web/pages/check/trial.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/firstweek.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/delegation.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
 
 screenshots: ## Make the pictures of the console for README and docs; needs Node.js
-	@KEYSTONE_MAIL_TO_LOG=false $(MAKE) --no-print-directory check-console ARGS="--pictures docs/images"
+	@$(MAKE) --no-print-directory check-console ARGS="--pictures docs/images"
 
 docs: need-go ## Write the pages of docs that are made from the code
 	$(GO_TEST) ./cmd/keystone -run 'TestPageOf' -update

@@ -12,6 +12,7 @@ import { Attention } from "./overview/attention";
 import { Person } from "./person";
 import { Palette } from "./search/palette";
 import { type Screen, screens } from "./screens";
+import { Progress } from "./ui/progress";
 import { Note, Trouble } from "./ui/state";
 
 export function App() {
@@ -83,6 +84,7 @@ function Shell({ permitted }: { permitted: Screen[] }) {
 			<Sidebar screens={screens} open={menu} close={() => setMenu(false)} />
 			<main id="main" ref={main} tabIndex={-1}>
 				<Majority />
+				<Progress />
 				{may("read:cluster") && <Attention />}
 				<AreaNavigation screens={screens} />
 				<Switch>

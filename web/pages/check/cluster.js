@@ -89,6 +89,15 @@ export async function start(program, users = 0) {
 	}
 }
 
+// startEmpty runs `keystone dev` as a newcomer does. Commands that run in its folder find it.
+export async function startEmpty(program) {
+	const folder = await mkdtemp(join(tmpdir(), "keystone-trial-"));
+	const port = await freePorts(5);
+	const dev = await run(program, ["dev", "--json", "--port", String(port), "--demo-port", String(port + 4), "--data", join(folder, "keystone-dev")]);
+	const stop = () => dev.end().then(() => rm(folder, { recursive: true, force: true }));
+	return { ...dev.told, folder, demo: `http://localhost:${port + 4}`, stop };
+}
+
 // run starts `keystone dev` and returns what it tells once the nodes serve.
 async function run(program, options) {
 	const dev = spawn(program, options, { stdio: ["ignore", "pipe", "inherit"] });

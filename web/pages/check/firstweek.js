@@ -47,7 +47,9 @@ async function arrive(username) {
 	await visitor.goto(links[username]);
 	await visitor.fill("#password", password);
 	await visitor.click("#setup-submit");
-	await visitor.locator("#done-login").waitFor();
+	await visitor.locator("#done-login").waitFor().catch(async () => {
+		throw new Error(`the link ends with: ${await visitor.locator("main").innerText()}`);
+	});
 	const verifier = randomBytes(32).toString("base64url");
 	const challenge = createHash("sha256").update(verifier).digest("base64url");
 	const query = { ...wiki, response_type: "code", scope: "openid profile groups", state: "1", code_challenge: challenge, code_challenge_method: "S256" };

@@ -3,7 +3,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { openConsole, settled, signIn, wide } from "./browser.js";
-import { create, password } from "./cluster.js";
+import { create, password, startEmpty } from "./cluster.js";
 import { serve } from "./serve.js";
 
 const compact = { width: 1280, height: 760 };
@@ -35,7 +35,14 @@ export async function pictures(browser, cluster, program, folder) {
 		await save(page, name, text);
 		await page.context().close();
 	};
-	await screen("console-overview", "", "Sign-ins in 24 hours");
+	const trial = await startEmpty(program);
+	try {
+		const home = await openConsole(browser, trial, { viewport: compact });
+		await save(home, "console-overview", "First steps");
+		await home.context().close();
+	} finally {
+		await trial.stop();
+	}
 	await screen("console-user", `/users?open=${cluster.person}`, "Attributes", { viewport: wide, colorScheme: "dark" });
 	await screen("console-new-client", "/clients?open=new", "What do you want to connect?");
 

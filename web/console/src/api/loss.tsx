@@ -14,9 +14,11 @@ async function preview({ kind, name, names, action, change, delete: deleted }: P
 	if (!grants((await session()).scopes, "read:users")) {
 		return undefined;
 	}
-	const body = { kind, name, names: names?.slice(0, mostNames), action, change, delete: deleted };
+	const longLists = kind === "members" ? Object.entries(change ?? {}).filter(([, people]) => Array.isArray(people) && people.length > mostNames) : [];
+	const shortened = Object.fromEntries(longLists.map(([field, people]) => [field, (people as string[]).slice(0, mostNames)]));
+	const body = { kind, name, names: names?.slice(0, mostNames), action, change: longLists.length > 0 ? shortened : change, delete: deleted };
 	const loss = await patiently(() => must(call.POST("/api/v1/admin/access/preview", { body }))).catch(() => undefined);
-	return loss && { ...loss, partial: loss.partial || (names?.length ?? 0) > mostNames };
+	return loss && { ...loss, partial: loss.partial || longLists.length > 0 || (names?.length ?? 0) > mostNames };
 }
 
 const among = (usernames: string[] | undefined, count: number) => (usernames?.length ? `: ${usernames.join(", ")}${count > usernames.length ? " and others" : ""}` : "");

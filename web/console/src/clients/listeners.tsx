@@ -28,14 +28,14 @@ export function NodeListeners({ family, needed }: { family: keyof typeof familie
 	const { name, usual, ports, protocols } = families[family];
 	return (
 		<Loaded query={query} size="3rem">
-			{({ listeners, silent_nodes }) => {
+			{({ listeners, silent_nodes, trial }) => {
 				const all = listeners.filter(({ protocol }) => protocol in protocols);
 				const isOff = !all.some(({ address, problem }) => address || problem);
 				return (
 					<>
 						{isOff && !needed && <p>{name} is off.</p>}
 						{isOff && needed && <Note tone="warn">{`This application can't connect until ${mayTurnOn ? "you turn" : "an administrator turns"} on ${name}.`}</Note>}
-						{isOff && mayTurnOn && <Actions actions={[{ label: `Turn on ${name}`, icon: Power, question: `Open ${ports} on all nodes? No node has to restart.`, run: () => turnOn(usual) }]} />}
+						{isOff && mayTurnOn && <Actions actions={[{ label: `Turn on ${name}`, icon: Power, question: `Open ${trial ? "a port on localhost for each node" : `${ports} on all nodes`}? No node has to restart.`, run: () => turnOn(usual) }]} />}
 						{all
 							.filter(({ address }) => !address)
 							.map(({ node, protocol, problem, node_setting }) => (

@@ -8,6 +8,7 @@ import { Sheet } from "../ui/sheet";
 import { Note } from "../ui/state";
 import { Tile } from "../ui/tile";
 import { AccessFields, readAccess } from "./access";
+import { Audiences } from "./audiences";
 import type { Client } from "./clients";
 import { type Kind, kinds } from "./kinds";
 import { LastSignIn } from "./lastsignin";
@@ -94,6 +95,7 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cr
 								? {
 										redirect_uris: entered.lines("redirect_uris"),
 										allow_insecure_redirects: entered.checked("allow_insecure_redirects"),
+										audiences: entered.words("audiences"),
 										first_party: entered.checked("first_party"),
 										...readAccess(entered),
 									}
@@ -120,6 +122,7 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cr
 				<>
 					<Lines label="Redirect URIs" name="redirect_uris" placeholder={kind.redirect} hint="People return here after signing in. One address per line." />
 					<InsecureRedirects />
+					<Audiences optional label="APIs that it calls" hint="Optional. One audience per line. An API refuses tokens that lack its audience." />
 					<FirstParty checked />
 					<AccessFields />
 				</>

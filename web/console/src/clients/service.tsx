@@ -1,7 +1,8 @@
 import { useMay } from "../api/may";
 import { scopeSource } from "../api/sources";
-import { Check, type Entered, Field, FieldGroup, Lines } from "../ui/form";
+import { Check, type Entered, Field, FieldGroup } from "../ui/form";
 import { Picker } from "../ui/picker";
+import { Audiences } from "./audiences";
 import { CacheLease } from "./cachelease";
 
 // Purpose decides which fields and which code a service is shown. It is not stored, because one client can do both.
@@ -27,7 +28,7 @@ export function ServiceFields({ purpose, choose }: { purpose?: Purpose; choose: 
 			)}
 			{purpose === "caller" && (
 				<>
-					<Lines label="Audiences of the APIs that it calls" name="audiences" placeholder="https://orders.example" hint="One per line. An API refuses tokens that lack its audience. Leave this empty if the service calls only Keystone's own API." />
+					<Audiences label="Audiences of the APIs that it calls" hint="One per line. An API refuses tokens that lack its audience. Leave this empty if the service calls only Keystone's own API." />
 					<Picker legend="Scopes" name="scopes" source={scopeSource} hint="Optional. Choose only the permissions that those APIs require." />
 				</>
 			)}

@@ -2,6 +2,7 @@ import { scopeSource } from "../api/sources";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, Lines, Select, Several } from "../ui/form";
 import { Picker } from "../ui/picker";
+import { Audiences } from "./audiences";
 import { CacheLease } from "./cachelease";
 import type { Client } from "./clients";
 import { kindOf } from "./kinds";
@@ -134,7 +135,7 @@ export function ScopesAndAudiences({ client }: { client: Editable<Client> }) {
 							<Picker legend="Scopes that the application can request" name="requestable_scopes" source={scopeSource} chosen={client.requestable_scopes} hint="The application can also request the standard OpenID Connect scopes." />
 						</>
 					)}
-					<Lines label="Audiences" name="audiences" values={client.audiences} hint="The APIs that accept this client's tokens. If the client is an API, list its own audience. If you leave this empty, the audience is Keystone itself." />
+					<Audiences label="Audiences" values={client.audiences} hint="The APIs that accept this client's tokens. If the client is an API, list its own audience. If you leave this empty, the audience is Keystone itself." />
 				</>
 			)}
 		</EditCard>

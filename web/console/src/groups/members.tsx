@@ -6,7 +6,7 @@ import { allows } from "../api/may";
 import { localUserSource } from "../api/sources";
 import { Origin } from "../sites/origin";
 import { type Action, Actions } from "../ui/actions";
-import { listed } from "../ui/bulk";
+import { inBatches, listed } from "../ui/bulk";
 import { Field } from "../ui/form";
 import { useTyped } from "../ui/later";
 import { Card } from "../ui/page";
@@ -17,11 +17,32 @@ import { termsOf } from "../users/memberships";
 import { State, type User, nameOf } from "../users/users";
 import type { Group } from "./groups";
 
+const movedEnds = (members?: number) => (members ? ` The end date changed for ${counted(members, "member")}.` : "");
+
 // changeMembers takes a group's name or ID, and people's usernames or IDs.
 export async function changeMembers(id: string, { add, remove, until }: { add?: string[]; remove?: string[]; until?: string }) {
 	const { added, removed, updated, effective } = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { add, remove, until } }));
-	const moved = updated ? ` The end date changed for ${counted(updated, "member")}.` : "";
-	return <Receipt effective={effective}>{add ? `${counted(added, "person", "people")} added.${moved}` : `${counted(removed, "person", "people")} removed.`}</Receipt>;
+	return <Receipt effective={effective}>{add ? `${counted(added, "person", "people")} added.${movedEnds(updated)}` : `${counted(removed, "person", "people")} removed.`}</Receipt>;
+}
+
+const mostMemberChanges = 1000; // that the server accepts in one request
+
+// changeManyMembers is for any number of people.
+export function changeManyMembers(id: string, users: User[], how: "add" | "remove") {
+	let total = 0;
+	let moved = 0;
+	return inBatches(users, {
+		size: mostMemberChanges,
+		name: nameOf,
+		done: how === "add" ? `Added to ${id}` : `Removed from ${id}`,
+		async change(batch) {
+			const answer = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { [how]: batch.map((user) => user.id) } }));
+			total += answer.added + answer.removed;
+			moved += answer.updated ?? 0;
+			return answer;
+		},
+		summary: () => `${counted(total, "person", "people")} ${how === "add" ? "added" : "removed"}.${movedEnds(moved)}`,
+	});
 }
 
 // Members lists who is in a group, directly or through a group inside it.

@@ -4,6 +4,7 @@ import { api, type Schemas } from "../api/client";
 import { withLabels } from "../settings/table";
 import { Badge, Loaded } from "../ui/state";
 import { counted } from "../ui/time";
+import { Trial } from "./trial";
 
 type Finding = Schemas["Finding"];
 
@@ -58,14 +59,19 @@ const places: Record<string, [label: string, path: string]> = {
 	webhook_failing: ["See the webhooks", "/webhooks"],
 };
 
-const signs = { critical: <Badge tone="bad">Urgent</Badge>, warning: <Badge tone="warn">Warning</Badge>, next: <Badge tone="accent">Next step</Badge> };
+const signs = { critical: <Badge tone="bad">Critical</Badge>, warning: <Badge tone="warn">Warning</Badge>, next: <Badge tone="accent">Next step</Badge> };
 
 // Findings are what `keystone doctor` prints.
 export function Findings() {
 	const query = api.useQuery("get", "/api/v1/admin/doctor", {}, { refetchInterval: 60_000 });
 	return (
 		<Loaded query={query} size="4rem">
-			{({ findings }) => findings.length > 0 && <NextSteps findings={findings} />}
+			{({ findings, trial }) => (
+				<>
+					{trial && <Trial hasPeople={!findings.some(({ code }) => code === "no_people")} />}
+					{findings.length > 0 && <NextSteps findings={findings} trial={trial} />}
+				</>
+			)}
 		</Loaded>
 	);
 }
@@ -73,9 +79,9 @@ export function Findings() {
 // A new cluster has several warnings, which must not push its first steps out of sight.
 const rankOf = ({ severity, code }: Finding) => (severity === "critical" ? 0 : ["no_application", "no_people"].includes(code) ? 1 : 2);
 
-// NextSteps shows three findings, or all urgent ones, and folds the rest.
-function NextSteps({ findings }: { findings: Finding[] }) {
-	const first = findings.toSorted((a, b) => rankOf(a) - rankOf(b)).filter(({ severity }, i) => i < 3 || severity === "critical");
+// NextSteps shows three findings, or all critical ones, and folds the rest. A trial has first steps of its own.
+function NextSteps({ findings, trial }: { findings: Finding[]; trial?: boolean }) {
+	const first = findings.toSorted((a, b) => rankOf(a) - rankOf(b)).filter(({ severity }, i) => (i < 3 && !trial) || severity === "critical");
 	const rest = findings.filter((finding) => !first.includes(finding));
 	const warnings = rest.filter(({ severity }) => severity === "warning").length;
 	const list = (some: Finding[]) => (
@@ -88,13 +94,13 @@ function NextSteps({ findings }: { findings: Finding[] }) {
 	return (
 		<section className="card" aria-labelledby="findings">
 			<header>
-				<h2 id="findings">What to do next</h2>
+				<h2 id="findings">{trial && first.length === 0 ? "What a real cluster would need" : "What to do next"}</h2>
 			</header>
 			{list(first)}
 			{rest.length > 0 && (
 				<details>
 					<summary>
-						Show {rest.length} more {warnings > 0 && <Badge tone="warn">{counted(warnings, "warning")}</Badge>}
+						Show {first.length > 0 ? `${rest.length} more` : counted(rest.length, "step")} {warnings > 0 && !trial && <Badge tone="warn">{counted(warnings, "warning")}</Badge>}
 					</summary>
 					{list(rest)}
 				</details>

@@ -4,12 +4,12 @@ import { Link } from "wouter";
 import { call, must, patiently, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
 import { type Action, Actions } from "../ui/actions";
+import { csvOf } from "../ui/csv";
 import { download } from "../ui/file";
 import { Card } from "../ui/page";
 import { Badge, Loaded, Note, Trouble } from "../ui/state";
 import { LinkTable } from "../users/links";
 import type { Site } from "./attention";
-import { csvOf } from "./files";
 import { ShowMore, byCursor, people } from "./parts";
 
 type Person = Schemas["ExposedPerson"];

@@ -29,9 +29,3 @@ export async function textOf(file: File): Promise<string> {
 	const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : bytes[0] === 0xfe && bytes[1] === 0xff ? "utf-16be" : "utf-8";
 	return new TextDecoder(encoding).decode(bytes);
 }
-
-// csvOf writes a table for a spreadsheet, which must not take a cell for a formula.
-export function csvOf(rows: string[][]): Blob {
-	const cell = (text: string) => `"${text.replace(/^[=+@\t\r-]/, "'$&").replaceAll('"', '""')}"`;
-	return new Blob(["\ufeff", ...rows.map((row) => `${row.map(cell).join(",")}\r\n`)], { type: "text/csv" });
-}

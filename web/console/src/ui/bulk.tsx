@@ -1,6 +1,8 @@
 import type { ReactNode } from "react";
-import { patiently, refusal, type Schemas } from "../api/client";
+import { patiently, refusal, type Schemas, unanswered } from "../api/client";
+import { runJob } from "./progress";
 import { Note, Receipt } from "./state";
+import { count } from "./time";
 
 const named = 5;
 
@@ -18,38 +20,56 @@ function allPending(a: PendingSites, b: PendingSites): PendingSites {
 	return { first, count: Math.max(a.count, b.count, first.length), deadline: first[0]?.deadline ?? b.deadline };
 }
 
-// eachRow does the same to several rows, one after the other. A refusal doesn't stop the rest: the result names each one with its cause.
-export async function eachRow<T>(rows: T[], name: (row: T) => string, done: string, change: (row: T) => Promise<object | undefined>): Promise<ReactNode> {
+// eachRow does the same to several rows, one after the other.
+export function eachRow<T>(rows: T[], name: (row: T) => string, done: string, change: (row: T) => Promise<object | undefined>): Promise<ReactNode> {
+	return inBatches(rows, { size: 1, name, done, change: ([row]) => change(row as T) });
+}
+
+interface Batches<T> {
+	size: number;
+	name: (row: T) => string;
+	done: string; // labels the counter
+	change: (batch: T[]) => Promise<object | undefined>;
+	summary?: () => string; // in place of the names of the changed rows
+}
+
+// inBatches changes rows with a counter and a Stop button. A refusal doesn't stop the rest: the result names each one with its cause.
+export async function inBatches<T>(rows: T[], { size, name, done, change, summary }: Batches<T>): Promise<ReactNode> {
 	const changed: string[] = [];
 	const failed = new Map<string, string[]>(); // the names of the rows, by cause
 	let effective: Schemas["Effective"] | undefined;
-	for (const row of rows) {
+	const { done: tried } = await runJob(done, rows.length, async (job) => {
+		const batch = rows.slice(job.done, job.done + size);
 		try {
-			const answer: { effective?: Schemas["Effective"] } | undefined = await patiently(() => change(row));
+			const answer: { effective?: Schemas["Effective"] } | undefined = await patiently(() => change(batch));
 			effective = answer?.effective ? { ...answer.effective, pending_sites: allPending(effective?.pending_sites, answer.effective.pending_sites) } : effective;
-			changed.push(name(row));
+			changed.push(...batch.map(name));
 		} catch (error) {
 			const problem = refusal(error);
 			const cause = problem?.details?.[0]?.message ?? problem?.error_description ?? "The server did not respond.";
-			failed.set(cause, [...(failed.get(cause) ?? []), name(row)]);
+			failed.set(cause, [...(failed.get(cause) ?? []), ...batch.map(name)]);
+			job.stopped ||= unanswered(error); // the rest would fail too
 		}
-	}
+		job.done += batch.length;
+		return { finished: job.done >= rows.length };
+	});
 	return (
 		<div className="fields">
-			{changed.length > 0 && (
-				<Receipt effective={effective}>
-					{done}: {listed(changed)}.
-				</Receipt>
+			{changed.length > 0 && <Receipt effective={effective}>{summary?.() ?? `${done}: ${listed(changed)}.`}</Receipt>}
+			{tried < rows.length && (
+				<Note tone="warn">
+					Stopped after {count.format(tried)} of {count.format(rows.length)}. The rest is unchanged. Repeat the action to finish it.
+				</Note>
 			)}
 			{failed.size > 0 && (
 				<Note tone="bad">
 					<p>
-						{rows.length - changed.length} of {rows.length} failed:
+						{tried - changed.length} of {rows.length} failed:
 					</p>
 					<ul>
 						{[...failed].map(([cause, names]) => (
 							<li key={cause}>
-								{names.join(", ")}: {cause}
+								{size > 1 ? listed(names) : names.join(", ")}: {cause}
 							</li>
 						))}
 					</ul>

@@ -31,7 +31,7 @@ interface Bulk<T, P> {
 	read: (paging: { page: number; per_page: number }) => Promise<P>; // a page of the same results, for "Select all"
 }
 
-const mostSelected = 5000; // each row of a bulk action is a request of its own
+const mostSelected = 10_000; // most bulk actions need a request for each row
 
 // useSelection keeps the rows that are selected, on whichever page they are. Another search or filter starts with none.
 function useSelection<T, P extends Page>({ query, rows, id, bulk }: Pick<Listing<T, P>, "query" | "rows" | "id" | "bulk">, criteria: string) {

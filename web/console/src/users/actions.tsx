@@ -2,7 +2,7 @@ import { LogOut, ShieldMinus, ShieldPlus, Trash2, UserCheck, UserMinus, UserPlus
 import { call, must } from "../api/client";
 import { allowing } from "../api/may";
 import { groupSource, roleSource } from "../api/sources";
-import { changeMembers } from "../groups/members";
+import { changeManyMembers } from "../groups/members";
 import { onlyLocal } from "../sites/origin";
 import type { Action } from "../ui/actions";
 import { eachRow, listed } from "../ui/bulk";
@@ -21,7 +21,11 @@ export const deleteUser = (user: User) => must(call.DELETE("/api/v1/admin/users/
 // changeRoles starts from the user as they are now: the list may be older, and the change would undo somebody else's.
 async function changeRoles({ id }: User, change: (roles: string[]) => string[]) {
 	const { row, version } = await readUser(id);
-	return must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id }, header: { "If-Match": version } }, body: { roles: change(row.roles) } }));
+	const roles = change(row.roles);
+	if (roles.length === row.roles.length) {
+		return undefined;
+	}
+	return must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id }, header: { "If-Match": version } }, body: { roles } }));
 }
 
 const each = (users: User[]) => ({ kind: "user", names: users.map(({ id }) => id) });
@@ -64,8 +68,8 @@ function bulkChanges(users: User[]): (Action | false)[] {
 	const members = (field: string) => (entered: Entered) => (entered.text("group") ? { kind: "members", name: entered.text("group"), change: { [field]: ids } } : undefined);
 	const roles = (field: string) => (entered: Entered) => (entered.text("role") ? { ...each(users), change: { [field]: [entered.text("role")] } } : undefined);
 	return [
-		{ label: "Add to a group", icon: UserPlus, question: `Put ${names} into a group.`, fields: group, loss: members("add"), run: (entered) => changeMembers(entered.text("group"), { add: ids }) },
-		{ label: "Remove from a group", icon: UserMinus, question: `Take ${names} out of a group.`, fields: group, loss: members("remove"), run: (entered) => changeMembers(entered.text("group"), { remove: ids }) },
+		{ label: "Add to a group", icon: UserPlus, question: `Put ${names} into a group.`, fields: group, loss: members("add"), run: (entered) => changeManyMembers(entered.text("group"), users, "add") },
+		{ label: "Remove from a group", icon: UserMinus, question: `Take ${names} out of a group.`, fields: group, loss: members("remove"), run: (entered) => changeManyMembers(entered.text("group"), users, "remove") },
 		{
 			label: "Add a role",
 			icon: ShieldPlus,

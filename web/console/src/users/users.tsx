@@ -10,6 +10,7 @@ import { type Column, List } from "../ui/list";
 import { Badge, Badges, Empty } from "../ui/state";
 import { Time } from "../ui/time";
 import { bulkActions } from "./actions";
+import { ExportPeople } from "./export";
 import { isNewcomer } from "./links";
 import { NewUser } from "./new";
 import { UserPage } from "./page";
@@ -108,6 +109,7 @@ function UserList({ close }: { close: () => void }) {
 				columns={columns}
 				action={
 					<div className="buttons">
+						<ExportPeople read={readPage} total={query.data?.total ?? 0} />
 						{may("admin:import") && (
 							<Link className="button" href="/imports">
 								Import a file
