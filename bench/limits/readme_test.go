@@ -13,18 +13,27 @@ const (
 	headlinesFollow = "\n## "
 )
 
-// headlines are the README's figures: the name of a row, and a sentence with a place for the row's median.
+// headlines are the README's other figures: the name of a row, and a sentence with a place for the row's median.
 var headlines = []struct{ row, sentence string }{
-	{"crowd-introspect", "One of three nodes introspects the tokens of 100,000 people at %s times the rate of a TLS handler that does nothing. That is with TLS, an access rule and 50 writes per second."},
 	{"crowd-disable", "Disabling a user takes %s ms on three idle nodes. After that, no node accepts the user's tokens."},
 	{"crowd-binds-slapd", "With 20,000 people, device passwords and TLS, a single node answers LDAP binds at %s times the rate of OpenLDAP."},
 	{"private-memory", "An idle node of a new cluster needs %s MB of private memory."},
 	{"crowd-tokens-memory", "A node that checks the tokens of 100,000 people needs up to %s MB."},
 }
 
+func introspectionHeadlines(t *testing.T, rows []Row) string {
+	ratio := measuredRow(t, rows, "crowd-introspect")
+	latency := measuredRow(t, rows, "crowd-latency")
+	rate, _, _ := strings.Cut(ratio.Detail, " ")
+	return fmt.Sprintf("- One of three nodes checks %s tokens per second, for 100,000 people, with TLS, an access rule and 50 writes per second. "+
+		"At 5,000 checks per second, 99 %% are answered within %s ms. The highest rate is %s times that of a TLS handler that does nothing.\n",
+		rate, formatFigure(latency.Figure.Median, latency.Unit), formatFigure(ratio.Figure.Median, ratio.Unit))
+}
+
 // TestPageOfPerformanceInTheREADME runs after TestPageOfPerformance, which writes the figures.
 func TestPageOfPerformanceInTheREADME(t *testing.T) {
-	rows, list := readRows(t, figuresFile), ""
+	rows := readRows(t, figuresFile)
+	list := introspectionHeadlines(t, rows)
 	for _, h := range headlines {
 		row := measuredRow(t, rows, h.row)
 		list += "- " + fmt.Sprintf(h.sentence, formatFigure(row.Figure.Median, row.Unit)) + "\n"

@@ -12,12 +12,13 @@ import (
 const (
 	performancePage = "../../docs/performance.md"
 	performancePlot = "../../docs/performance/latency.svg"
-	summaryHead     = "| what is measured | median | range | target | details |\n|---|---|---|---|---|\n"
+	summaryHead     = "| what is measured | median | range | details |\n|---|---|---|---|\n"
 )
 
 // summaryTables are the rows of the performance page, table by table.
 var summaryTables = [][]string{
 	{"crowd-introspect", "crowd-latency", "crowd-first-introspect", "crowd-refresh", "crowd-service-token", "crowd-login", "crowd-disable"},
+	{"shift-sign-ins-many", "shift-time-many", "shift-failed-checks-many", "shift-introspect", "shift-refresh"},
 	{"crowd-binds", "crowd-first-binds", "crowd-binds-slapd", "crowd-pap"},
 	{"private-memory", "crowd-tokens-memory", "crowd-binds-memory", "crowd-pap-memory"},
 }
@@ -55,13 +56,10 @@ func measuredRow(t *testing.T, rows []Row, name string) Row {
 }
 
 func summaryLine(r Row) string {
-	plain, target := Options{}.ForPeople(r), formatTarget(r)
+	plain := Options{}.ForPeople(r)
 	median := withUnit(formatFigure(r.Figure.Median, r.Unit), strings.Replace(r.Unit, "/s", "per second", 1))
 	if plain.Against != "" {
 		median += " × " + plain.Against
 	}
-	if r.Verdict == Nearly || r.Verdict == Missed {
-		target += ", **missed**"
-	}
-	return fmt.Sprintf("| %s | %s | %s | %s | %s |\n", strings.ToUpper(plain.What[:1])+plain.What[1:], median, formatRange(r.Figure, r.Unit), target, plain.Detail)
+	return fmt.Sprintf("| %s | %s | %s | %s |\n", strings.ToUpper(plain.What[:1])+plain.What[1:], median, formatRange(r.Figure, r.Unit), plain.Detail)
 }
