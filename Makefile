@@ -332,4 +332,4 @@ need-browser: need-node
 	npm ci --silent --no-audit --no-fund --prefix web/pages/check
 
 need-tools: need-cc need-node need-postgres ## Install every program that `make check` uses
-	@$(NEED) buildah caddy certutil chromedriver dpkg-deb etcd gitea helm ip iptables keepalived kube-apiserver ldapsearch linux-files nginx perl-ldap python3 radius-files rpm rsyslogd slapd ssh-keygen strace systemd-analyze test-chronyd traefik
+	@$(NEED) buildah caddy certutil chromedriver curl dpkg-deb etcd gitea helm ip iptables keepalived kube-apiserver ldapsearch linux-files nginx perl-ldap python3 radius-files rpm rsyslogd slapd ssh-keygen strace systemd-analyze test-chronyd traefik

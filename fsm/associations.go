@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -14,6 +15,11 @@ func checkAssociationRoom(tx *store.Tx, old, c iam.Client) error {
 			"Clear these fields on another client first.", iam.MaxAssociatedClients)
 	}
 	return nil
+}
+
+// checkPasskeyOrigins refuses a new origin for which the cluster has issued a certificate to an application.
+func checkPasskeyOrigins(tx *store.Tx, m Meta, old, c iam.Client) error {
+	return access.CheckNewReservations(&tx.Reader, m.At, access.ReservedByClient(old), access.ReservedByClient(c))
 }
 
 // grantedAssociations records which apps and websites were given the use of passkeys, and which lost it.
@@ -32,6 +38,8 @@ func (b *importing) refusesAssociations(old, c iam.Client) bool {
 	case checkAssociationRoom(b.tx, old, c) != nil:
 		b.refuse(iam.ImportClient, c.ID, "android_apps", fmt.Sprintf("at most %d clients can use the fields android_apps, apple_apps or passkey_origins, and that limit is reached. "+
 			"Clear these fields on this client or on another one", iam.MaxAssociatedClients))
+	case checkPasskeyOrigins(b.tx, b.m, old, c) != nil:
+		b.refuse(iam.ImportClient, c.ID, "passkey_origins", "Keystone has issued a certificate for one of these websites, so it must not use passkeys. Remove that origin")
 	default:
 		return false
 	}

@@ -22,7 +22,11 @@ func (*PutAuthority) Revokes() bool { return false }
 func (c *PutAuthority) event() Event { return Event{"authority.saved", c.Authority.ID.String()} }
 
 func (c *PutAuthority) needsVersion() uint64 {
-	return withField(c.Authority.ForHTTPS || len(c.Authority.FirstNames) > 0, 6)
+	a := c.Authority
+	return max(
+		withField(a.ForHTTPS || len(a.FirstNames) > 0, 6),
+		withField(len(a.Domains)+len(a.OwnNames)+len(a.Earlier) > 0 || !a.KeyID.IsZero(), 7),
+	)
 }
 
 // Validate implements Command.
@@ -39,7 +43,7 @@ func (c *PutAuthority) Validate() error {
 	return nil
 }
 
-func (c *PutAuthority) apply(tx *store.Tx, _ Meta) (any, error) {
+func (c *PutAuthority) apply(tx *store.Tx, m Meta) (any, error) {
 	old, _ := tx.Authority()
 	if c.Authority.ForHTTPS {
 		old, _ = tx.HTTPSAuthority()
@@ -48,5 +52,6 @@ func (c *PutAuthority) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "Somebody else changed the certificate authority at the same time. Try again.")
 	}
 	tx.PutAuthority(c.Authority)
+	granted(tx, m, "authority.domain_added", "", iam.Without(c.Authority.Domains, old.Domains))
 	return nil, nil
 }

@@ -199,6 +199,7 @@ func heaviest(t *testing.T, m *machine) map[Kind]Command {
 		kindContinueSignOut: &ContinueSignOut{Provider: id('I', 1)},
 		kindSetPosix:        &SetPosix{Owner: bob, Choice: iam.PosixChoice{Name: "robert", Number: 5000}}, kindAssignPosix: &AssignPosix{},
 		kindPutSAMLKey: samlKey(m, 9, 0), kindPutAuthority: putAuthority(1, iam.ID{}),
+		kindPutAppCertificate: appCertificate(iam.MaxAppCertificates, m.now, "a.ship.example"), kindRetireAppCertificate: &RetireAppCertificate{ID: nth('A', 0)},
 		kindPutLook: &PutLook{Look: iam.Look{Client: id('c', 1), Colour: "#284ea7"}},
 
 		kindPutStream: &PutStream{Stream: hook(iam.MaxStreams)}, kindMoveStream: &MoveStream{ID: hook(1).ID}, kindDeleteStream: &DeleteStream{ID: hook(1).ID},
@@ -265,6 +266,9 @@ func TestNoCommandIsUnbounded(t *testing.T) {
 		}
 		undo := errors.New("undo")
 		err := m.store.DryRun(func(tx *store.Tx) error {
+			if kind == kindPutAppCertificate || kind == kindRetireAppCertificate {
+				prepareAppCertificates(tx)
+			}
 			most := maxChanges
 			if kind == kindImportBatch {
 				most = maxChangesImport

@@ -65,7 +65,7 @@ func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 			return nil, iam.Errorf(iam.Conflict, "The client_id is already taken.").Breaks(iam.RuleTaken)
 		}
 	}
-	if err := cmp.Or(checkScopes(tx, n.Scopes), checkAccessRules(tx, iam.Client{}, n), checkAssociationRoom(tx, iam.Client{}, n)); err != nil {
+	if err := cmp.Or(checkScopes(tx, n.Scopes), checkAccessRules(tx, iam.Client{}, n), checkAssociationRoom(tx, iam.Client{}, n), checkPasskeyOrigins(tx, m, iam.Client{}, n)); err != nil {
 		return nil, err
 	}
 	if err := cmp.Or(access.CheckNotLeaked(&tx.Reader, n.SecretDigest), checkNoLeakedKeys(tx, m, iam.Client{}, n)); err != nil {
@@ -108,7 +108,7 @@ func (c *UpdateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	if err := unchanged(c.IfVersion, old.Version); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(checkScopes(tx, c.Client.Scopes), checkAccessRules(tx, old, c.Client), checkAssociationRoom(tx, old, c.Client)); err != nil {
+	if err := cmp.Or(checkScopes(tx, c.Client.Scopes), checkAccessRules(tx, old, c.Client), checkAssociationRoom(tx, old, c.Client), checkPasskeyOrigins(tx, m, old, c.Client)); err != nil {
 		return nil, err
 	}
 	if err := checkNoLeakedKeys(tx, m, old, c.Client); err != nil {

@@ -140,7 +140,7 @@ var generators = map[Kind]func(*rapid.T, *hints) Command{
 	},
 	kindPutProvider: genPutProvider,
 	kindSetPosix:    genSetPosix, kindAssignPosix: func(*rapid.T, *hints) Command { return &AssignPosix{} },
-	kindPutSAMLKey: genPutSAMLKey, kindPutAuthority: genPutAuthority,
+	kindPutSAMLKey: genPutSAMLKey, kindPutAuthority: genPutAuthority, kindPutAppCertificate: genPutAppCertificate, kindRetireAppCertificate: genRetireAppCertificate,
 	kindDeleteProvider:      genDeleteProvider,
 	kindLinkIdentity:        genLinkIdentity,
 	kindUnlinkIdentity:      genUnlinkIdentity,

@@ -107,7 +107,9 @@ const (
 
 	kindRecordDeviceSignIn Kind = 480
 
-	kindPutAuthority Kind = 490
+	kindPutAuthority         Kind = 490
+	kindPutAppCertificate    Kind = 491
+	kindRetireAppCertificate Kind = 492
 
 	kindAddSSHKey           Kind = 610
 	kindRemoveSSHKey        Kind = 611

@@ -130,7 +130,9 @@ var registry = map[Kind]registration{
 
 	kindRecordDeviceSignIn: since[RecordDeviceSignIn](5),
 
-	kindPutAuthority: since[PutAuthority](5),
+	kindPutAuthority:         since[PutAuthority](5),
+	kindPutAppCertificate:    since[PutAppCertificate](7),
+	kindRetireAppCertificate: since[RetireAppCertificate](7),
 
 	kindAddSSHKey:           since[AddSSHKey](5),
 	kindRemoveSSHKey:        since[RemoveSSHKey](5),

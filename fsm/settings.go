@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -44,6 +45,9 @@ func (c *ChangeSettings) apply(tx *store.Tx, m Meta) (any, error) {
 	if next := c.Settings.PasskeyDomain(); next != is.PasskeyDomain() && tx.HasPasskeys() {
 		return nil, iam.Errorf(iam.Conflict, "This change would break the existing passkeys, which work only at %s. Set KEYSTONE_PASSKEY_DOMAIN to that domain, or remove all passkeys first. "+
 			"To see who has a passkey, preview the change with keystone settings set NAME=VALUE --dry-run.", is.PasskeyDomain())
+	}
+	if err := access.CheckNewReservations(&tx.Reader, m.At, access.ReservedBySettings(is), access.ReservedBySettings(c.Settings)); err != nil {
+		return nil, err
 	}
 	if c.Settings.Posix != is.Posix {
 		if err := movePosixRange(tx, c.Settings.PosixRange()); err != nil {

@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"slices"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -46,6 +47,7 @@ func (c *PutSite) apply(tx *store.Tx, m Meta) (any, error) {
 	if err := cmp.Or(
 		CheckSitePlace(&tx.Reader, s, c.IfVersion == 0), checkRoomForSite(tx, exists), unchanged(c.IfVersion, old.Version),
 		noProfile, checkSiteSelection(tx, s.Definition().SiteSelection),
+		access.CheckNewReservations(&tx.Reader, m.At, access.ReservedBySite(old), access.ReservedBySite(s)),
 	); err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // aboutOtherThings are the administrative paths under which nothing changes a person, a client or a group.
-var aboutOtherThings = strings.Fields(`roles scopes providers settings look infrastructure webhooks keys saml cluster backup listeners ssh-authority
+var aboutOtherThings = strings.Fields(`roles scopes providers settings look infrastructure webhooks keys saml cluster backup listeners authority ssh-authority
 	center sites site-preview site-profiles site-reports site-review site-key`)
 
 // withoutAction are the other routes that may name no action, and why.

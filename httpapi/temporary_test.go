@@ -41,6 +41,8 @@ func TestTemporaryRightsGiveNothingLasting(t *testing.T) {
 		post("/admin/providers", `{"kind":"github","client_id":"x"}`),
 		post("/admin/webhooks", `{"title":"Mine","url":"https://127.0.0.1/events"}`),
 		post("/admin/site-profiles", `{"name":"mine"}`),
+		post("/admin/authority/certificates", `{"names":["wiki.ship.example"],"csr":"x"}`),
+		post("/admin/authority/domains", `{"domain":"ship.example"}`),
 		patch("/admin/settings", `{"settings":{"ACCESS_TOKEN_EXPIRE_MINUTES":"600"}}`),
 	} {
 		rows = append(rows, scenario{"giving", c.as(tess), 403, []string{"only for a limited time"}, nil})

@@ -71,6 +71,8 @@ var timeFields = map[string]timeKind{
 
 	"KeyReplacement.FinishedAt": byClock,
 
+	"AppCertificate.ExpiresAt": foreign,
+
 	"Alert.Since": byClock, "Alert.EndedAt": byClock,
 
 	"RuleMarks.ProtectedUntil": byClock, "RuleMarks.OffboardedAt": byClock,

@@ -88,6 +88,7 @@ expects.`,
 		Example: `  keystone init
   keystone init --public-url https://auth.example.com
   keystone init --public-url https://auth.example.com --tls auto --shared-address 10.0.0.10/24 --time local
+  keystone init --public-url https://auth.ship.example --tls auto --domain ship.example
   keystone init --name a --cluster 10.0.0.7:7400 --http 10.0.0.7:8000 --tls-cert tls.crt --tls-key tls.key
   keystone init --from-env .env
   keystone init --join 10.0.0.7:7400 < cluster-secret`,
@@ -99,6 +100,7 @@ expects.`,
 	f.StringVar(&s.http, "http", "127.0.0.1:8000", "address of the API; if you give only a port, such as :8000, the host from --cluster is used, or all addresses with --tls or --shared-address")
 	f.StringVar(&s.url, "public-url", "", "URL at which browsers and services will reach the new cluster, such as https://auth.example.com")
 	f.StringVar(&s.tlsMode, "tls", "", "auto: serve HTTPS with certificates that the cluster issues and renews")
+	f.StringVar(&s.tls.Domain, "domain", "", "with --tls auto: domain in which your applications can get certificates from the same root, such as ship.example")
 	f.StringVar(&s.sharedText, "shared-address", "", "unused IP address in the nodes' network, such as 10.0.0.10/24, that moves to another machine if one fails; needs keepalived")
 	f.StringVar(&s.timeSource, "time", timeSystem, "local: keep the clocks in step without a time server, which needs chrony; system: leave the clock to this machine's time service")
 	f.StringVar(&s.tls.CertFile, "tls-cert", "", "file with the TLS certificate of the API, if you use your own certificate")
@@ -130,7 +132,7 @@ func (s *firstSteps) run(cmd *cobra.Command) error {
 		return s.changeConfiguredNode(cmd)
 	}
 	for _, step := range []func(*cobra.Command) error{
-		s.readOldService, s.places, s.chooseHTTP, s.planSharedAddress, s.planTime, s.identity, s.completeAddresses, s.secret, s.meet,
+		s.readOldService, s.places, s.chooseHTTP, s.checkDomain, s.planSharedAddress, s.planTime, s.identity, s.completeAddresses, s.secret, s.meet,
 		s.checkPorts, s.refuseSecondCluster, s.make, s.setUpChrony,
 	} {
 		if err := step(cmd); err != nil {

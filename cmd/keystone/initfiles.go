@@ -91,7 +91,7 @@ keystone_registration: "off"
 func (s *firstSteps) yamlTLS() string {
 	switch {
 	case s.tls.Auto:
-		return "keystone_tls: auto\n"
+		return "keystone_tls: auto\n" + s.yamlDomain()
 	case s.tls.Enabled():
 		return fmt.Sprintf("keystone_tls_cert: %s\nkeystone_tls_key: %s\n", strconv.Quote(s.tls.CertFile), strconv.Quote(s.tls.KeyFile))
 	case s.insecure:

@@ -193,4 +193,7 @@ func (s *firstSteps) tellClientSetup(out io.Writer) {
 		fmt.Fprintf(out, "\nAfter all nodes have joined, install the cluster's root certificate on each device.\nThe steps are at %s\nTo get the file here, run:\n\n"+
 			"  keystone authority export%s > keystone-ca.crt\n", strings.TrimSuffix(s.url, "/")+hosted.PathCertificate, s.dataFlag())
 	}
+	if s.tls.Domain != "" {
+		fmt.Fprintf(out, "\nTo give an application a certificate from the same root, run:\n\n  keystone authority issue wiki.%s%s\n", s.tls.Domain, s.dataFlag())
+	}
 }

@@ -11,12 +11,13 @@ import (
 // routeEffects classifies the routes that write and have no Action; see iam.Effect.
 var routeEffects = map[iam.Effect][]string{
 	iam.Gives: {
+		"POST /authority/certificates", "POST /authority/domains",
 		"POST /infrastructure/backup-key", "POST /webhooks/{id}/rotate-key", "POST /clients/{id}/load-test", "POST /cluster/key-replacement/cancel",
 		"POST /sites", "PATCH /sites/{id}", "POST /site-profiles", "PATCH /site-profiles/{id}",
 		"POST /sites/{id}/resume", "POST /sites/{id}/accounts/release", "POST /site-review/lift", "POST /sites/{id}/extension-code",
 	},
 	iam.Takes: {
-		"POST /cluster/epoch", "DELETE /cluster/nodes/{id}", "POST /cluster/key-replacement", "DELETE /keys/{id}",
+		"POST /cluster/epoch", "DELETE /cluster/nodes/{id}", "POST /cluster/key-replacement", "DELETE /keys/{id}", "POST /authority/certificates/{id}/retire",
 		"POST /providers/{id}/confirm-leavers", "DELETE /providers/{id}", "DELETE /roles/{id}", "DELETE /scopes/{id}", "DELETE /webhooks/{id}",
 		"POST /sites/{id}/accounts/disable", "POST /sites/{id}/retire", "POST /sites/{id}/last-feed",
 	},

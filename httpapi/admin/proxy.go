@@ -67,7 +67,11 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 			return out, err
 		}
 	}
-	return proxyconfig.Write(o, a.View.Settings().Provider(), clients)
+	domains, err := a.Authority.AppDomains()
+	if err != nil {
+		return out, err
+	}
+	return proxyconfig.Write(o, a.View.Settings().Provider(), clients, domains...)
 }
 
 // announcedAddresses fails where a node's address is not known: a proxy without that node would fail with the next outage.

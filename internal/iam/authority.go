@@ -15,4 +15,13 @@ type Authority struct {
 	ForHTTPS bool `cbor:"5,keyasint,omitempty"`
 	// FirstNames are the host names that its first certificate permitted, and so every copy that somebody has installed.
 	FirstNames []string `cbor:"6,keyasint,omitempty"`
+
+	// Domains are those in which applications can get certificates. Without any, the fields below are empty too.
+	Domains []string `cbor:"7,keyasint,omitempty"`
+	// OwnNames are all host names that the nodes have had under this key.
+	OwnNames []string `cbor:"8,keyasint,omitempty"`
+	// KeyID is new with each replacement, but not with a renewal.
+	KeyID ID `cbor:"9,keyasint,omitzero"`
+	// Earlier are the narrower roots with the same key, in DER and the oldest first. Devices may still have them.
+	Earlier [][]byte `cbor:"10,keyasint,omitempty"`
 }

@@ -28,6 +28,15 @@ func (n *Node) newAuthority(keys vault.Keys, settings func() iam.Settings) *auth
 	}
 	if n.config.TLS.Auto {
 		s.HTTPS = n.HTTP()
+		s.FirstDomain = n.config.TLS.Domain
+	}
+	if n.config.SharedAddress != nil {
+		s.SharedAddress = func() string {
+			if shared := n.config.SharedAddress(); shared != nil {
+				return shared.Address
+			}
+			return ""
+		}
 	}
 	var saving sync.Mutex
 	s.HTTPSRootOpened = func(root authority.Trust) {
@@ -39,6 +48,11 @@ func (n *Node) newAuthority(keys vault.Keys, settings func() iam.Settings) *auth
 		}
 	}
 	return s
+}
+
+// outboundAuthorities returns the roots that the node trusts for its own connections, besides those of its machine.
+func (n *Node) outboundAuthorities(settings iam.Settings) string {
+	return authority.RootForOutbound(n.store, n.cluster.Now()) + settings.Authorities
 }
 
 // maintainAuthority creates the cluster's authority before the first client needs it, and keeps it up to date.

@@ -351,7 +351,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	}
 	n.cluster.Lead(duties.Run)
 	way := c.Outbound
-	way.Cluster, way.Authorities = n.cluster.Addresses, func() string { return memory.Settings().Authorities }
+	way.Cluster, way.Authorities = n.cluster.Addresses, func() string { return n.outboundAuthorities(memory.Settings()) }
 	n.web = outbound.New(way)
 	way.Public, way.Allow = true, nil // what the operator opened was opened for chosen applications
 	n.strangers = outbound.New(way)

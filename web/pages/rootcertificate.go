@@ -1,10 +1,13 @@
 package pages
 
+import "cmp"
+
 // RootCertificate offers the root certificate of automatic HTTPS, with the steps for each system.
 type RootCertificate struct {
 	Name, Fingerprint string
 	Permitted         []string // the domains and networks to which it is limited
 	File, SignIn      string   // addresses
+	FileName          string   // of the download; default: keystone-ca.crt
 }
 
 type rootCertificateTexts struct {
@@ -16,11 +19,13 @@ func (RootCertificate) title(t *texts) string { return t.RootCertificate.Title }
 
 // values are filled into the steps.
 func (p RootCertificate) values() []string {
+	file := cmp.Or(p.FileName, "keystone-ca.crt")
 	return []string{
 		"name", p.Name,
-		"check", "openssl x509 -in keystone-ca.crt -noout -fingerprint -sha256",
-		"windows", "certutil -decode keystone-ca.crt keystone-ca.der; Get-FileHash keystone-ca.der",
-		"debian", "sudo cp keystone-ca.crt /usr/local/share/ca-certificates/ && sudo update-ca-certificates",
-		"fedora", "sudo trust anchor keystone-ca.crt",
+		"file", file,
+		"check", "openssl x509 -in " + file + " -noout -fingerprint -sha256",
+		"windows", "certutil -f -decode " + file + " keystone-ca.der; Get-FileHash keystone-ca.der",
+		"debian", "sudo cp " + file + " /usr/local/share/ca-certificates/ && sudo update-ca-certificates",
+		"fedora", "sudo trust anchor " + file,
 	}
 }

@@ -2,7 +2,8 @@
 // certificate if it has one. Otherwise the certificate comes from an authority that the cluster creates and renews itself.
 //
 // Automatic HTTPS has an authority that is limited to the cluster's names, because people install it in their browsers. It serves LDAP
-// and RADIUS too, unless the cluster already had an authority for them.
+// and RADIUS too, unless the cluster already had an authority for them. If the operator adds a domain to it, it also issues server
+// certificates to applications.
 package authority
 
 import (
@@ -49,6 +50,10 @@ type Service struct {
 	Members func() []string
 	// HTTPS is host:port of the API if it uses automatic HTTPS, and otherwise empty.
 	HTTPS string
+	// FirstDomain is the domain for applications if this node creates the cluster's first HTTPS authority. It may be empty.
+	FirstDomain string
+	// SharedAddress returns the IP address that moves between the nodes, or "". It may be nil.
+	SharedAddress func() string
 	// HTTPSRootOpened is told each new certificate of the HTTPS authority. It may be nil.
 	HTTPSRootOpened func(Trust)
 
@@ -75,7 +80,9 @@ type opened struct {
 	row            iam.Authority
 	certificate    *x509.Certificate
 	key, serverKey *rsa.PrivateKey
-	leaves         leaves // of the HTTPS authority
+	leaves         leaves              // of the HTTPS authority
+	roots          []*x509.Certificate // the oldest first, and certificate last; see chain.go
+	links          [][]byte            // for each root but the last
 }
 
 const (
@@ -189,6 +196,9 @@ func (s *Service) open(ctx context.Context, k kind) (a *opened, id iam.ID, err e
 	if a.certificate, err = x509.ParseCertificate(row.Certificate); err != nil || a.key == nil || a.serverKey == nil {
 		return nil, row.ID, errLost
 	}
+	if err := a.openRoots(); err != nil {
+		return nil, row.ID, err
+	}
 	if k == forHTTPS && s.HTTPSRootOpened != nil {
 		s.HTTPSRootOpened(a.trust())
 	}
@@ -206,7 +216,15 @@ func openKey(under secret.Keyring, label string, sealed []byte) *rsa.PrivateKey 
 }
 
 func (s *Service) create(ctx context.Context, o fsm.Origin, k kind, was iam.ID) error {
-	if meta, err := s.Keys.State.Store.Meta(); err == nil && meta.Needs < storedSince[k] { // or every handshake would generate keys that can't be stored
+	old, err := s.stored(k)
+	if err != nil {
+		return err
+	}
+	domains, needs := old.Domains, storedSince[k]
+	if k == forHTTPS && was.IsZero() && s.FirstDomain != "" {
+		domains, needs = []string{s.FirstDomain}, domainsSince
+	}
+	if meta, err := s.Keys.State.Store.Meta(); err == nil && meta.Needs < needs { // or every handshake would generate keys that can't be stored
 		return errTooEarly
 	}
 	under, err := s.Keys.Key(ctx, iam.DataKeyAuthority)
@@ -225,16 +243,30 @@ func (s *Service) create(ctx context.Context, o fsm.Origin, k kind, was iam.ID) 
 		SealedKey:       under.Seal(keyLabel, x509.MarshalPKCS1PrivateKey(key)),
 		SealedServerKey: under.Seal(serverKeyLabel, x509.MarshalPKCS1PrivateKey(serverKey)),
 	}
-	// The names differ, so that a phone can hold the authorities of several sites.
-	template := s.rootTemplate(pkix.Name{CommonName: "Keystone authority " + rand.Text()[:6]})
+	template := s.rootTemplate(newSubject())
 	if k == forHTTPS {
-		if err := permit(template, s.clusterHosts()); err != nil {
+		hosts := s.clusterHosts()
+		if s.SharedAddress != nil { // never added later: clients that send no name would get a certificate that their root forbids
+			hosts = append(hosts, certifiable([]string{s.SharedAddress()})...)
+		}
+		if err := permit(template, slices.Concat(hosts, domains)); err != nil {
 			return err
 		}
-		row.ForHTTPS, row.FirstNames = true, template.PermittedDNSDomains
+		row.ForHTTPS = true
+		row.FirstNames = iam.Without(template.PermittedDNSDomains, iam.Without(domains, hosts))
+		if len(domains) > 0 {
+			row.Domains = domains
+			row.KeyID = iam.NewID()
+		}
+		row = withOwnNames(row, hosts)
 	}
 	return s.save(ctx, o, row, key, template, was)
 }
+
+const subjectPrefix = "Keystone authority "
+
+// newSubject differs for each root, so that a device can hold several.
+func newSubject() pkix.Name { return pkix.Name{CommonName: subjectPrefix + rand.Text()[:6]} }
 
 func (s *Service) rootTemplate(name pkix.Name) *x509.Certificate {
 	from, until := certfile.Validity(s.Now().Std(), authorityYears)
@@ -273,17 +305,35 @@ func (s *Service) upToDate(ctx context.Context, a *opened) (*opened, error) {
 	if !isDue {
 		template.NotAfter = old.NotAfter // the periods of server certificates count from it
 	}
+	row := a.row
 	if a.row.ForHTTPS {
 		k = forHTTPS
 		template.PermittedDNSDomains, template.PermittedIPRanges = slices.Clone(old.PermittedDNSDomains), slices.Clone(old.PermittedIPRanges)
-		if err := permit(template, s.clusterHosts()); err != nil {
+		template.PermittedDNSDomainsCritical = old.PermittedDNSDomainsCritical
+		template.SubjectKeyId = old.SubjectKeyId
+		template.MaxPathLen = old.MaxPathLen
+		hosts := s.clusterHosts()
+		if err := permit(template, hosts); err != nil {
+			return nil, err
+		}
+		row = withOwnNames(row, hosts)
+	}
+	var err error
+	if isDue {
+		if row.Earlier, err = a.renewEarlier(template); err != nil {
 			return nil, err
 		}
 	}
-	if !isDue && slices.Equal(permitted(template), permitted(old)) {
+	system := fsm.Origin{Actor: iam.ActorSystem}
+	switch {
+	case isDue || !slices.Equal(permitted(template), permitted(old)):
+		err = s.save(ctx, system, row, a.key, template, a.row.ID)
+	case !slices.Equal(row.OwnNames, a.row.OwnNames): // a domain covers the new name, so the root stays as it is
+		row.ID = iam.NewID()
+		_, err = s.Keys.State.Propose(ctx, system, &fsm.PutAuthority{Authority: row, Was: a.row.ID})
+	default:
 		return a, nil
 	}
-	err := s.save(ctx, fsm.Origin{Actor: iam.ActorSystem}, a.row, a.key, template, a.row.ID)
 	if iam.CodeOf(err) == iam.Conflict { // another node was faster
 		err = s.Keys.State.CatchUp(ctx)
 	}

@@ -87,9 +87,10 @@ func certifiable(hosts []string) (all []string) {
 	return all
 }
 
-// permit limits a root to TLS servers, and adds the hosts to its name constraints.
+// permit limits a root to TLS servers, and adds the hosts to its name constraints. Those of a new root are not critical, because Mbed TLS
+// could not load it. Clients that know name constraints enforce them either way.
 func permit(root *x509.Certificate, hosts []string) error {
-	root.PermittedDNSDomainsCritical, root.ExtKeyUsage = true, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	root.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	for _, host := range hosts {
 		switch ip := net.ParseIP(host); {
 		case permits(root, host):

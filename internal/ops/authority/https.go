@@ -75,7 +75,11 @@ func (s *Service) leafValidity() (from, until time.Time) {
 func (s *Service) namesFor(a *opened, hello *tls.ClientHelloInfo) []string {
 	own := s.configuredHosts()
 	asked := strings.ToLower(hello.ServerName)
-	if slices.Contains(a.certificate.PermittedDNSDomains, asked) || (slices.Contains(own, asked) && permits(a.certificate, asked)) {
+	ofAllNodes := a.certificate.PermittedDNSDomains
+	if len(a.row.Domains) > 0 {
+		ofAllNodes = a.row.OwnNames
+	}
+	if slices.Contains(ofAllNodes, asked) || (slices.Contains(own, asked) && permits(a.certificate, asked)) {
 		return slices.Compact([]string{ServerName, asked})
 	}
 	// Clients send no name if they connect to an IP address, and some never do.

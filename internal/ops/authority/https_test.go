@@ -110,7 +110,7 @@ func TestHTTPSAuthority(t *testing.T) {
 		for _, root := range []*x509.Certificate{first, rootOf(t, a)} {
 			leaf := httpsLeaf(t, a, "auth.ship.example")
 			err := verify(leaf, root, "auth.ship.example", c.now.AddDate(year.browser-year.node, 0, 0))
-			if err != nil || leaf.NotAfter.Sub(leaf.NotBefore) > 825*24*time.Hour || !root.PermittedDNSDomainsCritical {
+			if err != nil || leaf.NotAfter.Sub(leaf.NotBefore) > 825*24*time.Hour || root.PermittedDNSDomainsCritical {
 				t.Errorf("%+v: %v", year, err)
 			}
 		}

@@ -19,7 +19,7 @@ import (
 
 // ServerName is in every certificate that the cluster issues, and people enter it as the domain of a Wi-Fi network. It doesn't have to
 // exist in DNS. It is the same for all clusters: the authority tells them apart.
-const ServerName = "keystone.internal"
+const ServerName = iam.AuthorityServerName
 
 // A server certificate is used for one period, and is valid for a margin before and after it. Apple refuses one that lasts more than 825
 // days, and an iPhone may ask its owner about each new one.
@@ -66,7 +66,7 @@ func (s *Service) issue(a *opened, last *issued, names []string) (*tls.Certifica
 	begin := periodStart(a.certificate.NotAfter.AddDate(-authorityYears, 0, 0), s.Now().Std())
 	contents := fmt.Sprint(a.row.ID, begin.Unix(), names)
 	if a.row.ForHTTPS { // its id changes with each new name, which must not make phones ask again
-		contents = fmt.Sprint(a.certificate.SubjectKeyId, begin.Unix(), names)
+		contents = fmt.Sprint(a.roots[0].SubjectKeyId, begin.Unix(), names)
 	}
 	last.mu.Lock()
 	defer last.mu.Unlock()
@@ -100,12 +100,13 @@ func serverTemplate(names []string, from, until time.Time) *x509.Certificate {
 }
 
 func (a *opened) sign(template *x509.Certificate, key crypto.Signer) (*tls.Certificate, error) {
-	der, err := x509.CreateCertificate(rand.Reader, template, a.certificate, key.Public(), a.key)
+	issuer, links := a.issuerOf(template)
+	der, err := x509.CreateCertificate(rand.Reader, template, issuer, key.Public(), a.key)
 	if err != nil {
 		return nil, err
 	}
 	leaf, err := x509.ParseCertificate(der)
-	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, err
+	return &tls.Certificate{Certificate: append([][]byte{der}, links...), PrivateKey: key, Leaf: leaf}, err
 }
 
 // periodStart returns when the period that contains now began. Periods count from first, also backwards.

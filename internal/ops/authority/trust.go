@@ -26,7 +26,29 @@ func (t Trust) PEM() string {
 	if t.Root == nil {
 		return ""
 	}
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: t.Root.Raw}))
+	return encodePEM(t.Root.Raw)
+}
+
+func encodePEM(certificates ...[]byte) string {
+	var text []byte
+	for _, der := range certificates {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	return string(text)
+}
+
+// FileName is the name under which devices save the HTTPS root. It follows the subject, so that a file overwrites only an earlier copy
+// of the same root.
+func (t Trust) FileName() string {
+	if t.Root.PermittedDNSDomainsCritical { // a root of 0.5.0, which devices have under this name
+		return "keystone-ca.crt"
+	}
+	return "keystone-ca-" + strings.ToLower(strings.TrimPrefix(t.Root.Subject.CommonName, subjectPrefix)) + ".crt"
+}
+
+// IsFromKeystone tells whether a server certificate names some cluster's authority as its issuer. It verifies nothing.
+func IsFromKeystone(c *x509.Certificate) bool {
+	return !c.IsCA && strings.HasPrefix(c.Issuer.CommonName, subjectPrefix)
 }
 
 // Fingerprint returns the SHA-256 digest of the root as devices show it, or "" if there is none.
@@ -74,15 +96,20 @@ func (s *Service) HTTPSTrust(ctx context.Context) (Trust, error) {
 	if s.HTTPS == "" {
 		return Trust{}, nil
 	}
-	// A new cluster agrees on its command version just after it has become ready.
-	a, err := awaitAuthority(ctx, errTooEarly, func() (*opened, error) { return s.current(ctx, forHTTPS) })
-	if err == nil {
-		a, err = s.upToDate(ctx, a)
-	}
+	a, err := s.maintainedHTTPS(ctx)
 	if err != nil {
 		return Trust{}, err
 	}
 	return a.trust(), nil
+}
+
+func (s *Service) maintainedHTTPS(ctx context.Context) (*opened, error) {
+	// A new cluster agrees on its command version just after it has become ready.
+	a, err := awaitAuthority(ctx, errTooEarly, func() (*opened, error) { return s.current(ctx, forHTTPS) })
+	if err != nil {
+		return nil, err
+	}
+	return s.upToDate(ctx, a)
 }
 
 func (a *opened) trust() Trust {

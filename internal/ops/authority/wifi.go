@@ -47,9 +47,11 @@ func (s *Service) WiFiTrust(ctx context.Context) (t WiFiTrust, err error) {
 		return t, err
 	}
 	chain, err := s.clusterWiFiChain(ctx)
-	if err == nil {
-		t.Server = chain.Leaf
+	if err != nil {
+		return t, err
 	}
+	t.Server = chain.Leaf
+	t.Root, err = x509.ParseCertificate(chain.Certificate[1])
 	return t, err
 }
 
@@ -76,7 +78,10 @@ func (s *Service) clusterWiFiChain(ctx context.Context) (*tls.Certificate, error
 	if err != nil {
 		return nil, err
 	}
-	return withRoot(server, a.certificate), nil
+	// Wi-Fi keeps the first root, so that a widened one changes nothing for phones.
+	chain := *server
+	chain.Certificate = [][]byte{server.Leaf.Raw, a.roots[0].Raw}
+	return &chain, nil
 }
 
 // ownWiFiChain adds the root to the node's certificate if this machine knows it. It searches once for each certificate.

@@ -158,6 +158,8 @@ func authorityReviews(r *store.Reader, words lossWording) []Loss {
 	return []Loss{
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Review, isBack + "keystone authority replace."},
 		{"https_authority_key", "certificate authority for HTTPS", oneIf(hasHTTPSAuthority), Review, isBack + "keystone authority replace."},
+		{"app_certificate", "certificates of applications" + words.source, len(r.AppCertificates()), Review, "Certificates that were retired or replaced " + words.when +
+			" can be renewed again, and newer ones can't. Check keystone authority list, and retire or issue them again."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Review, isBack + "keystone ssh authority replace."},
 	}
 }

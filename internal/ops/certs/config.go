@@ -16,6 +16,7 @@ type Config struct {
 	KeyPassword       secret.Text // of an encrypted key
 	ACME              ACME        // in the place of files
 	Auto              bool        // the cluster's own authority issues it
+	Domain            string      // that a new authority also covers, for applications
 }
 
 // Enabled tells whether there is one.

@@ -99,7 +99,7 @@ var criticalTexts = []text{
 	{nodeDown, critical, "Nodes that do not answer: %d.", "Start them, or remove them from the cluster.", showStatus, "run/recover.html"},
 	{nodeTrouble, critical, "Nodes that cannot work normally: %d.", "Check the disks, clocks and firewalls of these nodes. The cluster status shows the cause.", showStatus, pageTrouble},
 	{certificateExpired, critical, "The TLS certificate expired on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
-	httpsNameMissingText,
+	httpsNameMissingText, appNamesContestedText,
 	hashingFailsText,
 	importAtBrakeText,
 	{certificateMissing, critical, "The certificate authority has not issued a TLS certificate yet.", "Check the log to see why the certificate request fails.", "", pageTLS},
@@ -120,7 +120,7 @@ var criticalTexts = []text{
 
 var warningTexts = []text{
 	stolenInUseText, secretChangeUnfinishedText, clocksDriftText,
-	serviceKeysEndingText, clientCertificatesEndingText, workloadTrustEndingText, lastAdminEndingText,
+	serviceKeysEndingText, clientCertificatesEndingText, appCertificatesEndingText, appCertificatesOrphanedText, workloadTrustEndingText, lastAdminEndingText,
 	{backupMissing, warning, "No backup is on record%s.", "Create a backup, and keep it on another machine.", "keystone backup create FILE", "run/backup.html"},
 	{backupOld, warning, "The last backup is from %s.", "Create a backup now. If backups are scheduled, the leader's log says why they fail.", "keystone backup create FILE", pageBackups},
 	{registrationOpen, warning, "Anybody who reaches Keystone can create an account.", "Close registration, unless you want the public to create accounts.", closeSignUp, pageHardening},

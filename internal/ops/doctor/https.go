@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -33,7 +34,9 @@ func (m *move) checkHTTPSName(r *store.Reader) {
 	if row.ID.IsZero() || errNow != nil || errNext != nil {
 		return
 	}
-	if host := next.Hostname(); host != "" && host != now.Hostname() && !slices.Contains(row.FirstNames, host) {
+	host := next.Hostname()
+	isInEveryCopy := slices.Contains(row.FirstNames, host) || (len(row.Earlier) == 0 && access.IsInAppDomain(row, host))
+	if host != "" && host != now.Hostname() && !isInEveryCopy {
 		m.add("https_root", "With automatic HTTPS, browsers and applications refuse "+host+" unless their copy of the root certificate covers it.",
 			"After the change, install the new root certificate on each device. To get it, run: keystone authority export --https")
 	}
@@ -49,6 +52,6 @@ func (e *examination) checkHTTPSRoot(r *store.Reader) {
 		delete(e.found, certificateMissing)
 		e.report(httpsNameMissing)
 	}
-	added := slices.DeleteFunc(root.PermittedDNSDomains, func(name string) bool { return slices.Contains(row.FirstNames, name) })
+	added := iam.Without(root.PermittedDNSDomains, slices.Concat(row.FirstNames, row.Domains))
 	e.reportEach(httpsRootChanged, iam.ScopeReadCluster, added)
 }

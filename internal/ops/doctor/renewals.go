@@ -29,6 +29,7 @@ var renewables = []renewable{
 	{"saml_peer_certificate", peerCertificateEnding, iam.ScopeReadClients, (*examination).samlPeerExpiries},
 	{"authority", authorityEnding, iam.ScopeReadCluster, (*examination).authorityExpiries},
 	{"client_certificate", clientCertificatesEnding, iam.ScopeReadClients, (*examination).clientCertificateExpiries},
+	{"app_certificate", appCertificatesEnding, iam.ScopeReadClients, (*examination).appCertificateExpiries},
 	{"workload_trust", workloadTrustEnding, iam.ScopeReadClients, (*examination).workloadExpiries},
 	{"last_administrator", lastAdminEnding, "", (*examination).lastAdministratorExpiry},
 	{"service_key", serviceKeysEnding, iam.ScopeReadClients, keyExpiries(func(k iam.APIKey) bool { return k.Service })},

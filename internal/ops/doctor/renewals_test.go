@@ -46,6 +46,9 @@ func TestThirtyDaysNotice(t *testing.T) {
 			p.putService(true)
 			p.local.ClientCertificateEnd = func(*iam.Client) time.Time { return end }
 		},
+		appCertificatesEnding: func(p *patient, end time.Time) {
+			p.tx.PutAppCertificate(iam.AppCertificate{ID: iam.NewID(), Names: []string{"wiki.ship.example"}, ExpiresAt: iam.TimeOf(end)})
+		},
 		workloadTrustEnding: func(p *patient, end time.Time) {
 			p.putService(true)
 			p.local.WorkloadBearerEnd = func(*store.Reader, *iam.Client) time.Time { return end }

@@ -62,7 +62,7 @@ var kinds = []kind{
 		name: iam.SecretAuthorityKey, title: "certificate authorities for HTTPS, LDAP and Wi-Fi", outcome: api.SecretReplaced,
 		replacer: func(j *Job) replaceFunc { return j.Authority },
 		remedy: "Run keystone authority export (with --https for automatic HTTPS). Install the new certificate in every browser, application, device and site that has the old one, and remove the old one. " +
-			"Until then, they can't connect.",
+			"Until then, they can't connect. If keystone authority list shows certificates of applications, issue them again.",
 	},
 	{
 		name: "acme_account", title: "ACME account and certificates", outcome: api.SecretReplaced,

@@ -20,6 +20,7 @@ type plan struct {
 	Name     string // begins the names that the file defines, so that several files can be used together
 	Keystone address
 	Serves   bool // Keystone's own host is in the file
+	Issued   bool // the certificates come from the cluster's authority
 	Nodes    []address
 	Hosts    []*host
 	Sites    []*site

@@ -17,8 +17,8 @@ import (
 var FileNames = map[string]string{"nginx": "nginx.conf", "caddy": "Caddyfile", "traefik": "traefik-routes.yaml", "envoy": "envoy.yaml"}
 
 // Write returns the configuration for a cluster with that public URL, and for the websites of the clients. The options must name
-// the nodes.
-func Write(o api.ProxyOptions, publicURL string, clients []iam.Client) (api.ProxyConfig, error) {
+// the nodes. appDomains are those in which the cluster issues certificates to applications.
+func Write(o api.ProxyOptions, publicURL string, clients []iam.Client, appDomains ...string) (api.ProxyConfig, error) {
 	name, known := FileNames[o.Proxy]
 	if !known {
 		return api.ProxyConfig{}, iam.Invalid("proxy", "must be \"nginx\", \"caddy\", \"traefik\" or \"envoy\"")
@@ -31,6 +31,7 @@ func Write(o api.ProxyOptions, publicURL string, clients []iam.Client) (api.Prox
 		return api.ProxyConfig{}, iam.Invalid("proxy", "can't be \"envoy\" if the proxy connects to a node or website with https://. "+
 			"Choose \"nginx\", \"caddy\" or \"traefik\"")
 	}
+	p.useIssuedCertificates(o.Proxy, appDomains)
 	w := newWriter(p)
 	map[string]func(){"nginx": w.nginx, "caddy": w.caddy, "traefik": w.traefik, "envoy": w.envoy}[o.Proxy]()
 	return api.ProxyConfig{Proxy: o.Proxy, FileName: name, Text: w.text.String() + "\n"}, nil

@@ -168,3 +168,16 @@ func TestEnvoyMatchesPathsWithoutASlash(t *testing.T) {
 		}
 	}
 }
+
+func TestIssuedCertificates(t *testing.T) {
+	for _, proxy := range []string{"nginx", "caddy", "traefik"} {
+		for address, want := range map[string]bool{"https://wiki.example.com": true, "https://wiki.myexample.com": false, "https://auth.example.com/wiki": false} {
+			o := api.ProxyOptions{Proxy: proxy, Nodes: []string{"https://10.0.0.7"}}
+			config, err := proxyconfig.Write(o, "https://auth.example.com", []iam.Client{website("wiki", address)}, "example.com")
+			uses := func(file string) bool { return strings.Contains(config.Text, "/etc/"+proxy+"/tls/"+file) }
+			if err != nil || uses(proxyconfig.RootFile) != want || uses("wiki.example.com.pem") != want || (want && uses("auth.example.com.pem")) {
+				t.Errorf("%s for %s: %v\n%s", proxy, address, err, config.Text)
+			}
+		}
+	}
+}

@@ -73,4 +73,7 @@ func (w *writer) intro(firstLine string) {
 # Otherwise all visitors share one rate limit.`)
 	w.writeIf(len(w.Sites) > 0, `
 # Make sure that only this proxy can reach the websites, because they trust its identity headers.`)
+	if w.Issued {
+		w.introIssued()
+	}
 }

@@ -177,7 +177,7 @@ func (n *noticeBuilder) tagOf(row any, deleted bool) (_ string, known bool) {
 	case store.Outcome, iam.AuditEntry, iam.AuditCheckpoint, iam.Alerts, iam.Activity, iam.Sweep, iam.Lock, iam.ACMEItem, iam.DataKey, iam.SAMLKey,
 		iam.Browser, iam.SpentCode, iam.DeviceRequest, iam.KnownDevice, iam.EmailToken, iam.LegacySession, iam.LogoutNotice, iam.DeletedClient, iam.Look,
 		iam.MadeCredential, iam.Stream, iam.Import, iam.Imported, iam.SiteStatus, iam.SiteProtection, iam.SiteEntry, iam.SentRows, iam.Withdrawal, iam.FeedPart,
-		iam.SitePerson, iam.DormantAccount, iam.Invitation, iam.AccessRequest, iam.SSHKey, iam.SSHAuthority, iam.PosixIdentity, iam.PosixState, iam.Authority:
+		iam.SitePerson, iam.DormantAccount, iam.Invitation, iam.AccessRequest, iam.SSHKey, iam.SSHAuthority, iam.PosixIdentity, iam.PosixState, iam.Authority, iam.AppCertificate:
 		return "", true // introspection reads none of these
 	}
 	return "", false

@@ -44,7 +44,7 @@ var libraries = map[string][]string{
 	"internal/manage/apply":         {"github.com/go-json-experiment/json"},
 	"internal/protocol/oauth":       {"golang.org/x/sync", "github.com/go-json-experiment/json"},
 	"internal/protocol/sshca":       {"golang.org/x/crypto/ssh"},
-	"internal/ops/authority":        {"golang.org/x/net/idna"},
+	"internal/ops/authority":        {"golang.org/x/net/idna", "golang.org/x/net/publicsuffix"},
 	"internal/protocol/signin":      {"github.com/go-json-experiment/json", "golang.org/x/net/publicsuffix"},
 	"internal/protocol/scim":        {"github.com/scim2/filter-parser/v2", "github.com/go-json-experiment/json", "golang.org/x/sync"},
 	"internal/wire/radius":          {"golang.org/x/crypto/md4", "golang.org/x/sys"},

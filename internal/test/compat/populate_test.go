@@ -41,6 +41,9 @@ func populate(n *node, routes object, path func(string) string) facts {
 	if routes[admin+"/listeners"] != nil {
 		populateDevices(n)
 	}
+	if routes[admin+"/authority/certificates"] != nil {
+		populateAppCertificates(n)
+	}
 	if routes[admin+"/sites"] != nil {
 		populateSites(n, path)
 		questions = append(questions, "/sites/ship/audit", "/sites/ship/exposed") // the site itself is paused after a restore
@@ -210,6 +213,19 @@ func populateDevices(n *node) {
 	n.call(operator, "POST "+admin+"/ssh-authority/replace", "")
 	sailor, _ := n.login("sailor")
 	n.call(sailor, "POST /api/v1/ssh-keys", `{"public_key":"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDvJ3I0UZUkDuuCeWluHtGZUZTbVbpu8dTSMb0LX+zKO Laptop"}`)
+}
+
+// populateAppCertificates turns automatic HTTPS on for a moment.
+func populateAppCertificates(n *node) {
+	env := n.env
+	n.stop()
+	n.env = append(slices.Clip(env), "KEYSTONE_TLS=auto")
+	n.start()
+	n.run("authority", "add-domain", "apps.example", "--yes")
+	n.run("authority", "issue", "wiki.apps.example", "--dir", n.TempDir())
+	n.stop()
+	n.env = env
+	n.start()
 }
 
 // populateSites makes the node a center with one site, which gets its feeds as files. It keeps the site's folder, and a feed and a

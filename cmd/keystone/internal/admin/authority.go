@@ -21,8 +21,9 @@ import (
 )
 
 func authorityCommand() *cobra.Command {
-	return cli.Group("authority", "Show the certificate authority that browsers, applications and devices must trust",
-		authorityShowCommand(), authorityExportCommand(), authorityReplaceCommand())
+	return cli.Group("authority", "Manage the certificate authority, and the certificates of applications",
+		authorityShowCommand(), authorityExportCommand(), authorityReplaceCommand(),
+		authorityAddDomainCommand(), authorityIssueCommand(), authorityRenewCommand(), authorityListCommand(), authorityRetireCommand())
 }
 
 // listenersCommand makes a command without arguments that asks for the listeners and prints something about them.
@@ -108,8 +109,8 @@ func describeHTTPSRoot(cmd *cobra.Command, text string) {
 	}
 	if root, err := x509.ParseCertificate(block.Bytes); err == nil {
 		trust := authority.Trust{Root: root}
-		fmt.Fprintf(cmd.ErrOrStderr(), "Fingerprint (SHA-256): %s\nLimited to these IP addresses and domains, including their subdomains: %s\nThe steps for each system are at %s under the public URL.\n",
-			trust.Fingerprint(), strings.Join(trust.Permitted(), ", "), hosted.PathCertificate)
+		fmt.Fprintf(cmd.ErrOrStderr(), "Fingerprint (SHA-256): %s\nLimited to these IP addresses and domains, including their subdomains: %s\nThe steps for each system are at %s under the public URL.\nInstall it under the file name %s.\n",
+			trust.Fingerprint(), strings.Join(trust.Permitted(), ", "), hosted.PathCertificate, trust.FileName())
 	}
 }
 
@@ -121,6 +122,6 @@ func authorityReplaceCommand() *cobra.Command {
 		return printListeners(cmd, l)
 	}))
 	return cli.Asking(cmd, func(*cobra.Command, []string) string {
-		return "all LDAP applications, Linux hosts and Wi-Fi devices will need the new certificate before they can connect again, and with automatic HTTPS so will all browsers"
+		return "all LDAP applications, Linux hosts and Wi-Fi devices will need the new certificate before they can connect again, and with automatic HTTPS so will all browsers. Certificates of applications must be issued again"
 	})
 }

@@ -26,6 +26,9 @@ a sign-in for your own websites. Keystone takes the websites' host names from th
 the URI https://wiki.example.com/.keystone/callback protects wiki.example.com. Only URIs that end with
 /.keystone/callback count.
 
+If all websites are in a domain of Keystone's root certificate, the proxy serves only the websites, and uses the files
+that "keystone authority issue" writes. It expects them in /etc/PROXY/tls, or in the folder of --certificates.
+
 Run the command again after you change the cluster's nodes, the host name of Keystone or of a website, or the claims
 of a website's client. The configuration for Envoy is untested.`,
 		Example: `  keystone proxy config nginx > /etc/nginx/conf.d/keystone.conf

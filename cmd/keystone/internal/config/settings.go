@@ -44,7 +44,7 @@ var Settings = []Setting{
 			return err
 		},
 	},
-	tlsAuto(), tlsCert(), tlsKey(), tlsKeyPassword(), httpInsecure(),
+	tlsAuto(), tlsDomain(), tlsCert(), tlsKey(), tlsKeyPassword(), httpInsecure(),
 	acmeDomains(), acmeAgree(), acmeEmail(), acmeDirectory(), acmeCA(), acmeBindingID(), acmeBindingKey(), acmeHTTP(), mtlsHTTP(), mtlsCA(), shared("KEYSTONE_MTLS_URL"),
 	ldapListener(), ldapsListener(), radiusListener(), radsecListener(), listenerHosts(), publishedPorts(),
 	allowedOrigins(),

@@ -72,6 +72,7 @@ var samples = map[string]struct{ good, bad []string }{
 	"KEYSTONE_PUBLIC_URL":             {[]string{"https://auth.example.com", "http://[::1]:8000/", "https://a/b/c/"}, []string{"auth.example.com", "https://a/login", "https://a/b?c", "https://a//b", "https://a/b/../c", "https://a/b%20c"}},
 	"KEYSTONE_INTERNAL_URLS":          {[]string{"http://keystone:8000", "http://keystone:8000/, https://10.0.0.7/auth"}, []string{"keystone:8000", "http://a?b"}},
 	"KEYSTONE_TLS":                    {[]string{"auto"}, []string{"true", "acme"}},
+	"KEYSTONE_TLS_DOMAIN":             {[]string{"ship.example"}, []string{"co.uk", "*.ship.example"}},
 	"KEYSTONE_TLS_CERT":               {good: []string{"/etc/keystone/tls.crt"}},
 	"KEYSTONE_TLS_KEY":                {good: []string{"/etc/keystone/tls.key"}},
 	"KEYSTONE_ACME_DOMAINS":           {[]string{"auth.example.com", "auth.example.com, b.Example.com", "localhost"}, []string{"*.example.com", "a,", "a,a", "10.0.0.7", "https://a", "-a"}},

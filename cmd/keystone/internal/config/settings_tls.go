@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/ops/authority"
 	"github.com/keystone-auth/keystone/internal/text/typed"
 )
 
@@ -22,6 +23,19 @@ func tlsAuto() Setting {
 		Set: func(c *Config, v string) error {
 			c.Node.TLS.Auto = strings.EqualFold(v, "auto")
 			return refuse(!c.Node.TLS.Auto)
+		},
+	}
+}
+
+func tlsDomain() Setting {
+	return Setting{
+		Env: "KEYSTONE_TLS_DOMAIN",
+		Doc: "with automatic HTTPS: domain in which applications can get certificates (default: none). " +
+			"It counts only when the cluster creates its first root certificate. Later, use keystone authority add-domain",
+		Want: "a domain such as ship.example that is not a public suffix",
+		Set: func(c *Config, v string) (err error) {
+			c.Node.TLS.Domain, err = authority.ParseDomain(v)
+			return refuse(err != nil)
 		},
 	}
 }

@@ -1,6 +1,9 @@
 package operation_test
 
 import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -12,6 +15,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/ops/authority"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
@@ -89,6 +93,7 @@ func TestAutomaticHTTPS(t *testing.T) {
 		t.Error("the doctor is wrong about the new name")
 	}
 
+	renewal := issueAppCertificate(t, c.Followers()[0], "wiki.ship.example")
 	file, _ := testcluster.TakeBackup(t, first)
 	for _, n := range c.Nodes {
 		n.Stop()
@@ -102,6 +107,32 @@ func TestAutomaticHTTPS(t *testing.T) {
 		config.Secret = first.Config().Secret
 	})
 	reach(same.Nodes[0].Config().HTTP, root, name)
+	if _, err := same.Nodes[0].Operator().RenewAppCertificate(t.Context(), renewal); err != nil {
+		t.Errorf("a renewal after a restore: %v", err)
+	}
 	other, _ := testcluster.RestoreBackup(t, 1, file, true, auto)
 	reach(other.Nodes[0].Config().HTTP, other.Nodes[0].AuthorityPEM(), name)
+	const orphaned = "app_certificates_of_replaced_root"
+	if doctorFinds(t, same.Nodes[0], orphaned) || !doctorFinds(t, other.Nodes[0], orphaned) {
+		t.Error("the doctor is wrong about the application's certificate")
+	}
+}
+
+func issueAppCertificate(t *testing.T, n *testcluster.Node, names ...string) api.AppCertificateRenewal {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request, err := authority.RenewalRequest(key, names)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.Operator().AddAppDomain(t.Context(), api.AppDomainRequest{Domain: "ship.example"}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.Operator().IssueAppCertificate(t.Context(), api.AppCertificateRequest{Names: names, CSR: request}); err != nil {
+		t.Fatal(err)
+	}
+	return api.AppCertificateRenewal{CSR: request, Force: true}
 }

@@ -136,7 +136,7 @@ const replaceAuthority: Action = {
 	label: "Replace the certificate authority",
 	icon: RefreshCw,
 	danger: true,
-	question: "Create a new certificate authority? Do this only if the current authority's keys may have been stolen. All LDAP applications, Linux hosts, RadSec devices and Wi-Fi devices will need the new certificate before they can connect again. With automatic HTTPS, so will all browsers, including this one.",
+	question: "Create a new certificate authority? Do this only if the current authority's keys may have been stolen. All LDAP applications, Linux hosts, RadSec devices and Wi-Fi devices will need the new certificate before they can connect again. With automatic HTTPS, so will all browsers, including this one. Certificates of applications must be issued again.",
 	run: async () => {
 		await must(call.POST("/api/v1/admin/listeners/replace-authority"));
 		return <Note tone="good">The new certificate authority is in use. Download its certificate, and install it in all LDAP applications and on all Linux hosts, RadSec devices and Wi-Fi devices.</Note>;
