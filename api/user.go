@@ -124,6 +124,8 @@ type Session struct {
 	// Whether this is a browser's sign-in to Keystone itself, from which the person can open applications. Ending it also ends the sessions
 	// of those applications, except for offline access. Only in the lists for administrators.
 	Browser bool `json:"browser,omitzero"`
+	// Whether that browser is on a shared computer. Offline access then ends with it too.
+	SharedComputer bool `json:"shared_computer,omitzero"`
 }
 
 // Sessions is one page of a person's sessions, the newest first.

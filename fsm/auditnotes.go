@@ -13,6 +13,9 @@ func (c *RecordAudit) needsVersion() uint64 {
 }
 
 func (c *StartBrowser) needsVersion() uint64 {
+	if c.Browser.Shared {
+		return SharedComputersSince
+	}
 	return max(withField(c.Client != "" || changesSync(c.Proofs), 4), withField(usesOneTimeCode(c.Proofs), 5))
 }
 
@@ -71,7 +74,11 @@ func signInNotes(clientID string, refusal *iam.Error) iam.AuditNotes {
 // browserNotes are signInNotes for the pages, where a sign-in may also wait for a new password or the notice.
 func browserNotes(tx *store.Tx, clientID string, value any, refusal *iam.Error) iam.AuditNotes {
 	n := signInNotes(browserClient(tx, clientID, value), refusal)
-	if b, _ := value.(iam.Browser); b.Steps != 0 {
+	b, _ := value.(iam.Browser)
+	if b.Shared {
+		n.Detail = "On a shared computer."
+	}
+	if b.Steps != 0 {
 		n.Cause = iam.Cause(access.SignInUnfinished)
 	}
 	return n

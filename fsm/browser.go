@@ -168,6 +168,7 @@ func samlLogin(proofs []Proof, before *iam.SAMLLogin) *iam.SAMLLogin {
 func inheritLogin(s *iam.Session, b iam.Browser) {
 	s.AMR, s.ACR, s.AuthTime, s.KnownDevice, s.OpenedBy = b.AMR, b.ACR, b.AuthTime, b.KnownDevice, b.OpenedBy
 	s.IP, s.UserAgent = b.IP, b.UserAgent
+	s.Offline = s.Offline && !b.Shared
 }
 
 func union(a, b []string) []string {
@@ -232,11 +233,12 @@ func (c *EndBrowsers) apply(tx *store.Tx, m Meta) (any, error) {
 }
 
 // usedInBrowser records that an application in a browser was used, so that the login there does not end. It writes once a minute.
+// For shared computers, see iam.Browser.UsedByProgram.
 func usedInBrowser(tx *store.Tx, m Meta, s iam.Session) {
 	if s.Offline {
 		return // it may be used long after the browser was closed
 	}
-	if b, ok := tx.Browser(s.Browser); ok && b.ExpiresAt > m.At && m.At.Sub(b.LastActivity) >= time.Minute {
+	if b, ok := tx.Browser(s.Browser); ok && !b.Shared && b.ExpiresAt > m.At && m.At.Sub(b.LastActivity) >= time.Minute {
 		tx.PutBrowser(b.Active(m.At))
 	}
 }

@@ -98,6 +98,7 @@ func settingsNeed(s iam.Settings) uint64 {
 		withField(s.Lockout.UntilUnlocked, 5),
 		withField(s.WiFiClusterCertificate, 6),
 		withField(s.NoCommandLineLogin, 7),
+		withField(s.SignIn.SharedIdle != 0, SharedComputersSince),
 		withField(s.IgnoredFindings != "", 7),
 		withField(s.NoPasswordGrant || s.NoPersonalKeys, 4),
 		withField(s.BasePath() != "" || s.InternalURLs != "", 4),

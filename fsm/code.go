@@ -70,7 +70,7 @@ func (c *RedeemCode) apply(tx *store.Tx, m Meta) (any, error) {
 	inheritLogin(&s, b)
 	s = openSession(tx, m, s)
 	tx.PutSpentCode(iam.SpentCode{Digest: c.Code, Session: s.ID, ExpiresAt: m.At.Add(iam.SpentCodeLifetime)})
-	tx.PutBrowser(remember(b.Active(m.At), entry.Client.ID))
+	tx.PutBrowser(remember(b.UsedByProgram(m.At), entry.Client.ID))
 	return Redemption{Session: s}, nil
 }
 

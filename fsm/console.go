@@ -60,7 +60,7 @@ func (c *OpenConsole) apply(tx *store.Tx, m Meta) (any, error) {
 	s := c.Session
 	inheritLogin(&s, b)
 	s = openSession(tx, m, s)
-	tx.PutBrowser(b.Active(m.At))
+	tx.PutBrowser(b.UsedByProgram(m.At))
 	return s, nil
 }
 

@@ -266,6 +266,9 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 func (c *BeginFeed) takeSettings(tx *store.Tx, m Meta, old iam.Settings, center iam.Center) {
 	next := followSecurity(old, center.Begun, c.Head)
 	next.NoCommandLineLogin = next.NoCommandLineLogin && m.Has(ruleCommandLineBanInFeed)
+	if !m.Has(ruleSharedIdleInFeed) {
+		next.SignIn.SharedIdle = 0
+	}
 	next.Posix = followPosixRange(tx, old.Posix, center.Begun.Posix, c.Head.Posix)
 	if c.SharesPasskeys && next.PasskeyDomain() != c.Head.PasskeyDomain {
 		next.Domain = c.Head.PasskeyDomain

@@ -39,6 +39,8 @@ func (c *RememberDevice) apply(tx *store.Tx, m Meta) (any, error) {
 	switch {
 	case !ok || !signedIn || b.UserID != u.ID || b.ExpiresAt <= m.At || b.ACR == iam.ACRPassword:
 		return nil, iam.Errorf(iam.InsufficientLogin, "Keystone can remember this browser only after you have used a second factor in it.")
+	case b.Shared:
+		return nil, iam.Errorf(iam.Forbidden, "You can't skip the second factor on a shared computer.")
 	case !MayKnowDevices(&tx.Reader, u):
 		return nil, iam.Errorf(iam.Forbidden, "You can't skip the second factor in this browser, because your account needs a second factor at every sign-in.")
 	}

@@ -12,6 +12,9 @@ import (
 type UseProxySession struct {
 	Session   iam.ID   `cbor:"1,keyasint"`
 	ExpiresAt iam.Time `cbor:"2,keyasint"`
+	// SharedBrowser takes the place of both on a shared computer, where only a person's own activity counts. That may also be on
+	// Keystone's pages, and prolongs the browser session alone.
+	SharedBrowser iam.ID `cbor:"1840,keyasint,omitzero"`
 }
 
 // Kind implements Command.
@@ -24,13 +27,16 @@ func (*UseProxySession) event() Event { return Event{} }
 
 // Validate implements Command.
 func (c *UseProxySession) Validate() error {
-	if c.Session.IsZero() || c.ExpiresAt <= 0 {
+	if c.SharedBrowser.IsZero() && (c.Session.IsZero() || c.ExpiresAt <= 0) {
 		return iam.Errorf(iam.InternalError, "A request to extend a session must specify the session's id and the new expiry time.")
 	}
 	return nil
 }
 
 func (c *UseProxySession) apply(tx *store.Tx, m Meta) (any, error) {
+	if !c.SharedBrowser.IsZero() {
+		return nil, useSharedBrowser(tx, m, c.SharedBrowser)
+	}
 	s, open := tx.Session(c.Session)
 	if !open || s.ExpiresAt <= m.At || len(s.ProxyCookie) == 0 {
 		return nil, signedOut()

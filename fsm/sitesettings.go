@@ -69,6 +69,7 @@ func followAddress(tx *store.Tx, m Meta, center *iam.Center, head iam.FeedHead) 
 
 // securityNeeds returns the command version that knows each of the settings which a site or a profile names.
 func securityNeeds(values iam.SecuritySettings) uint64 {
-	_, named := values[iam.CommandLineSetting]
-	return withField(named, 7)
+	_, commandLine := values[iam.CommandLineSetting]
+	_, sharedIdle := values[iam.SharedIdleSetting]
+	return withField(commandLine || sharedIdle, 7)
 }

@@ -88,6 +88,10 @@ func (c *IssueSSHCertificate) admitted(tx *store.Tx, m Meta, request iam.DeviceR
 		ACR: b.ACR, AMR: b.AMR, OpenedBy: b.OpenedBy,
 		SSH: &iam.SSHCertificate{Authority: c.Authority, PosixName: identity.Name, KnownDevice: b.KnownDevice},
 	})
+	if b.Shared {
+		k.SSH.SharedBrowser = b.ID
+		k.ExpiresAt = min(k.ExpiresAt, b.ExpiresAt)
+	}
 	if end := access.APIKeyGraceEnd(moment, k); end != 0 {
 		k.ExpiresAt = min(k.ExpiresAt, end)
 	}

@@ -34,6 +34,9 @@ const (
 	ruleCommandLineBanInFeed versionRule = 7                   // a site follows its center's KEYSTONE_COMMAND_LINE_LOGIN
 )
 
+// ruleSharedIdleInFeed: a site follows its center's idle limit for shared computers.
+const ruleSharedIdleInFeed versionRule = SharedComputersSince
+
 // ruleDoubtSuspends: a person whose entry in another system is missing or unreadable is suspended, and keeps their lasting credentials.
 const ruleDoubtSuspends versionRule = 7
 

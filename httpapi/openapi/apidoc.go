@@ -1294,6 +1294,7 @@ var apiDoc = map[string]string{
 	"Session.application":                               "The client_id of the application that the session belongs to.",
 	"Session.browser":                                   "Whether this is a browser's sign-in to Keystone itself, from which the person can open applications. Ending it also ends the sessions of those applications, except for offline access. Only in the lists for administrators.",
 	"Session.current":                                   "Whether this is the session of the token in the request.",
+	"Session.shared_computer":                           "Whether that browser is on a shared computer. Offline access then ends with it too.",
 	"Sessions":                                          "One page of a person's sessions, the newest first.",
 	"SessionsEnded":                                     "The result of ending sessions, with the number of ended sessions.",
 	"SessionsEnded.browsers_signed_out":                 "The number of browsers that were signed out, in addition to sessions_terminated. Only in the response to locking down, blocking or signing out another user.",

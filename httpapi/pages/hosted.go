@@ -47,6 +47,7 @@ func requestHead(x *engine.Exchange) (q *hosted.Request, err error) {
 		AcceptLanguage: string(h.Peek(fasthttp.HeaderAcceptLanguage)), Referer: string(h.Referer()), From: x.Origin(), Provider: x.Param("provider"),
 	}
 	q.From.Diagnosis = x.Diagnosis()
+	q.ByPerson = hosted.OpenedByPerson(h.Peek)
 	if strings.Contains(q.Path, "{") {
 		q.Path = string(x.HTTP.Path())
 	}

@@ -30,10 +30,11 @@ func (a *API) Routes() []engine.Route {
 			engine.Route{Method: "POST", Path: path, Handle: a.page(h), Limit: engine.LimitPage, Timeout: engine.HashTimeout, NoStore: true, Refuse: a.refuse, Body: engine.BodyForm, Doc: hidden},
 		)
 	}
-	// Other sites lead to the first two, to the callback and to the addresses for SAML. The certificate is public. All other
+	// Other sites lead to the first three, to the callback and to the addresses for SAML. The certificate is public. All other
 	// pages are behind Own or SignedIn.
 	both(hosted.PathAuthorize, a.Site.Authorize)
 	both(hosted.PathLogout, a.Site.EndSession)
+	both(hosted.PathSharedSession, a.Site.SharedSession)
 	both(hosted.PathLogin, a.Site.Own(a.Site.SignInPage))
 	both(hosted.PathFactor, a.Site.Own(a.Site.Factor))
 	both(hosted.PathStep, a.Site.Own(a.Site.Step))
@@ -61,6 +62,7 @@ func (a *API) Routes() []engine.Route {
 	rows[len(rows)-2].Limit = engine.LimitPage // it searches the audit log
 	both(hosted.PathApplications, a.Site.SignedIn(a.Site.Applications))
 	rows[len(rows)-2].Limit = engine.LimitPage // it reads all clients
+	both(hosted.PathSharedComputer, a.Site.SignedIn(a.Site.MarkSharedComputer))
 	both(hosted.PathSites, a.Site.SignedIn(a.Site.Sites))
 	both(hosted.PathAPIKeys, a.Site.SignedIn(a.Site.APIKeys))
 	rows[len(rows)-2].Limit = engine.LimitPage // it reads all clients

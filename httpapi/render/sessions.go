@@ -89,7 +89,7 @@ func sessionTime(s api.Session, field string) time.Time {
 // BrowserSession is a browser's sign-in as administrators see it among the sessions.
 func BrowserSession(b iam.Browser) api.Session {
 	return api.Session{
-		ID: b.ID.String(), IPAddress: b.IP, UserAgent: b.UserAgent, Browser: true,
+		ID: b.ID.String(), IPAddress: b.IP, UserAgent: b.UserAgent, Browser: true, SharedComputer: b.Shared,
 		CreatedAt: b.CreatedAt.Std(), LastActivity: b.LastActivity.Std(), ExpiresAt: b.ExpiresAt.Std(),
 	}
 }

@@ -45,6 +45,8 @@ func (a *API) consoleToken(x *engine.Exchange) error {
 		// The limits for passwords that the console generates.
 		PasswordMinLength int64 `json:"password_min_length"`
 		PasswordMaxLength int64 `json:"password_max_length"`
-	}{tokenResponse(answer), a.Site.Login.Mailer.Configured(), rules.MinLength, rules.MaxLength})
+		// The script that the console loads on a shared computer.
+		SharedScript string `json:"shared_script,omitzero"`
+	}{tokenResponse(answer), a.Site.Login.Mailer.Configured(), rules.MinLength, rules.MaxLength, hosted.SharedScript(browser)})
 	return nil
 }

@@ -50,6 +50,9 @@ func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
 	case visitor == nil:
 		return false, nil
 	}
+	if err := a.noteSharedComputer(ctx, x, visitor.SessionID); err != nil {
+		return true, err
+	}
 	x.Caller.Claims = visitor
 	verified, err := a.verify(ctx, x, engine.Nothing{})
 	switch {
@@ -61,6 +64,19 @@ func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
 		err = nil
 	}
 	return true, err
+}
+
+// noteSharedComputer asks the proxy to keep the website's answer out of a shared computer's cache, and counts a person's activity.
+func (a *API) noteSharedComputer(ctx context.Context, x *engine.Exchange, session iam.ID) error {
+	b, shared, err := a.Site.SignIn.SharedBrowserOf(session)
+	if !shared {
+		return err
+	}
+	x.HTTP.Response.Header.Set("X-Keystone-Cache-Control", "no-store")
+	if hosted.OpenedByPerson(x.HTTP.Request.Header.Peek) {
+		a.Site.SignIn.NoteActivity(ctx, b)
+	}
+	return nil
 }
 
 // proxyMode reads the parameter mode.
@@ -129,6 +145,9 @@ func (a *API) proxied(x *engine.Exchange, mode hosted.ProxyMode) *hosted.Proxied
 func redirectBrowser(x *engine.Exchange, r *hosted.Reply) {
 	for _, c := range r.Cookies {
 		x.HTTP.Response.Header.Add(fasthttp.HeaderSetCookie, c.Header())
+	}
+	if r.ClearCache {
+		x.HTTP.Response.Header.Set("Clear-Site-Data", `"cache"`)
 	}
 	x.HTTP.Response.Header.Set(fasthttp.HeaderLocation, r.Location)
 	x.HTTP.SetStatusCode(r.Status)

@@ -17,6 +17,9 @@ func TimedOutWithBrowser(r *store.Reader, s iam.Session, now iam.Time) bool {
 
 // OutlivesBrowser tells whether a session is kept when its browser session expires; see iam.Client.KeepSessions.
 func OutlivesBrowser(r *store.Reader, s iam.Session) bool {
+	if _, shared := SharedBrowser(r, s.Browser); shared {
+		return false
+	}
 	client, _ := r.ClientByClientID(s.ClientID)
 	hasTokens := s.ProxyCookie == nil && s.SAML == nil
 	return hasTokens && MayKeepSession(r, s, &client)

@@ -30,6 +30,9 @@ func SSHCertificatesOf(m Moment, owner iam.ID) []iam.APIKey {
 // sshCertificateEnded has the reasons of APIKeyEnded that only certificates have. A restore does not suspend them, because a new one is
 // quickly made.
 func sshCertificateEnded(r *store.Reader, k iam.APIKey) bool {
+	if _, signedIn := SharedBrowser(r, k.SSH.SharedBrowser); !signedIn && !k.SSH.SharedBrowser.IsZero() {
+		return true
+	}
 	authority, _ := r.SSHAuthority()
 	identity, _ := r.Posix(k.Owner)
 	return APIKeySuspended(r, k) || k.SSH.Authority != authority.ID || k.SSH.PosixName != identity.Name

@@ -35,6 +35,8 @@ type Browser struct {
 	Steps SignInStep `cbor:"75,keyasint,omitempty"`
 	// Renewed is the log index at which the person last signed in again from the beginning; 0 if they have not.
 	Renewed uint64 `cbor:"350,keyasint,omitempty"`
+	// Shared says that other people use this browser too. No session that is opened here outlives this one.
+	Shared bool `cbor:"1840,keyasint,omitempty"`
 }
 
 // Active returns the browser session after activity at that time.
@@ -45,6 +47,15 @@ func (b Browser) Active(at Time) Browser {
 		b.ExpiresAt = min(b.ExpiresAt, b.AuthTime.Add(StepLifetime))
 	}
 	return b
+}
+
+// UsedByProgram is Active for a request that a program may have made by itself. That doesn't count on a shared computer, where a
+// forgotten tab would keep the person signed in.
+func (b Browser) UsedByProgram(at Time) Browser {
+	if b.Shared {
+		return b
+	}
+	return b.Active(at)
 }
 
 // SpentCode is an authorization code that was exchanged. It is kept for longer than codes are good, so that a second use is

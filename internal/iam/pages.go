@@ -12,6 +12,8 @@ type SignInTimes struct {
 	Idle     int64 `cbor:"1,keyasint,omitempty"` // without activity
 	Longest  int64 `cbor:"2,keyasint,omitempty"` // whatever they do
 	Remember int64 `cbor:"3,keyasint,omitempty"` // if they ask for it; negative: they cannot
+
+	SharedIdle int64 `cbor:"1840,keyasint,omitempty"` // without activity, on a shared computer
 }
 
 // The usual times.
@@ -19,7 +21,19 @@ const (
 	SignInIdle     = 8 * time.Hour
 	SignInLongest  = 7 * 24 * time.Hour
 	SignInRemember = 30 * 24 * time.Hour
+
+	SharedIdle    = 15 * time.Minute
+	SharedLongest = 12 * time.Hour
 )
+
+// SharedIdleSetting is the name of the setting for SignInTimes.SharedIdle.
+const SharedIdleSetting = "KEYSTONE_SHARED_COMPUTER_IDLE_MINUTES"
+
+// OfShared is Of for a shared computer, whose times are never longer than those of a private one.
+func (t SignInTimes) OfShared() (idle, longest time.Duration) {
+	idle, longest = t.Of(false)
+	return min(idle, orUsual(t.SharedIdle, SharedIdle)), min(longest, SharedLongest)
+}
 
 // Of returns the idle time and the longest time for somebody who asked to be remembered, or did not.
 func (t SignInTimes) Of(remember bool) (idle, longest time.Duration) {
@@ -41,6 +55,9 @@ func orUsual(seconds int64, usual time.Duration) time.Duration {
 }
 
 func (t SignInTimes) check() error {
+	if t.SharedIdle < 0 || t.SharedIdle > int64(SharedLongest/time.Second) {
+		return Invalid(SharedIdleSetting, "must be 1 to 720 minutes")
+	}
 	const year = 366 * 86400
 	if t.Idle < 0 || t.Idle > year || t.Longest < 0 || t.Longest > year || t.Remember > year {
 		return Invalid("sign_in", "has a duration that is negative or longer than a year. Check the settings KEYSTONE_SIGN_IN_IDLE_MINUTES, KEYSTONE_SIGN_IN_HOURS and KEYSTONE_SIGN_IN_REMEMBER_DAYS")

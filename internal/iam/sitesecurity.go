@@ -92,6 +92,7 @@ var securitySettings = []securitySetting{
 	securityNumber("KEYSTONE_SIGN_IN_IDLE_MINUTES", zeroIsUsual(SignInIdle), func(s *Settings) *int64 { return &s.SignIn.Idle }),
 	securityNumber("KEYSTONE_SIGN_IN_HOURS", zeroIsUsual(SignInLongest), func(s *Settings) *int64 { return &s.SignIn.Longest }),
 	securityNumber("KEYSTONE_SIGN_IN_REMEMBER_DAYS", zeroIsUsual(SignInRemember), func(s *Settings) *int64 { return &s.SignIn.Remember }),
+	securityNumber(SharedIdleSetting, zeroIsUsual(SharedIdle), func(s *Settings) *int64 { return &s.SignIn.SharedIdle }),
 	securityNumber("KEYSTONE_SESSION_LIMIT", zeroIsNoLimit, func(s *Settings) *int64 { return &s.Accounts.SessionLimit }),
 	securityNumber("PASSWORD_MIN_LENGTH", moreIsStricter, func(s *Settings) *int64 { return &s.Passwords.MinLength }),
 	securitySwitch("PASSWORD_REQUIRE_UPPERCASE", func(s *Settings) *bool { return &s.Passwords.Upper }),

@@ -48,6 +48,8 @@ type Frame struct {
 	// FeedDeadline is when a site stops signing in the center's people, if they are to be warned of it. FeedExpired says that it has passed.
 	FeedDeadline time.Time
 	FeedExpired  bool
+
+	Sharing Sharing
 }
 
 // Form says where a form goes, and what it carries beside what people enter.
@@ -67,12 +69,13 @@ func Write(w io.Writer, f Frame, p Page) error {
 	if f.Organisation == "" {
 		f.Organisation = "Keystone"
 	}
+	ctx := context.WithValue(context.Background(), sharingKey{}, f.Sharing)
 	page := layout(f, &f.Language.texts, p)
 	if f.Base == "" {
-		return page.Render(context.Background(), w)
+		return page.Render(ctx, w)
 	}
 	var html strings.Builder
-	if err := page.Render(context.Background(), &html); err != nil {
+	if err := page.Render(ctx, &html); err != nil {
 		return err
 	}
 	// Only attributes match, because a quotation mark is escaped in all text. So no template can forget the path.

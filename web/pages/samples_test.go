@@ -45,6 +45,8 @@ var samples = []sample{
 		SignIn{Form: sent, App: "Northwind Orders", Username: "lena.fischer", Again: "Lena Fischer", NotYou: "/login?other=1"},
 		"login-other username password login-submit",
 	},
+	{"shared-computer", SharedComputer{Form: sent, IdleMinutes: 15}, "shared-mark"},
+	{"shared-computer-marked", SharedComputer{Form: sent, Marked: true, IdleMinutes: 15}, "shared-marked shared-unmark"},
 	{"factor", Factor{Form: sent, App: "Northwind Orders", Switch: "/login/factor?recovery=1", KnownDays: 30}, "code code-hint known factor-submit factor-recovery"},
 	{
 		"factor-wrong",

@@ -188,6 +188,7 @@ type texts struct {
 	DevicePasswords devicePasswordTexts
 	RootCertificate rootCertificateTexts
 	WiFi            wifiTexts
+	SharedComputer  sharedComputerTexts
 	SSH             sshTexts
 	Refusals        refusalTexts
 

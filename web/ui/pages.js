@@ -23,6 +23,23 @@ for (const form of document.forms) {
 	});
 }
 
+// "This is a shared computer" also holds for the other forms of the page, such as those of identity providers.
+const sharedBox = document.getElementById("shared");
+for (const form of sharedBox ? document.querySelectorAll("form[method=post]") : []) {
+	form.addEventListener("formdata", ({ formData }) => {
+		formData.set("shared-asked", "1");
+		formData.set("shared", sharedBox.checked ? "on" : "");
+	});
+}
+sharedBox?.addEventListener("change", () => {
+	document.body.toggleAttribute("data-shared", sharedBox.checked);
+	document.getElementById("remember")?.toggleAttribute("disabled", sharedBox.checked);
+	for (const input of sharedBox.form.querySelectorAll("[autocomplete]")) {
+		input.dataset.usual ??= input.getAttribute("autocomplete");
+		input.autocomplete = sharedBox.checked ? "off" : input.dataset.usual;
+	}
+});
+
 // copyText tells whether it succeeded. If not, the element stays selected, so that people can copy it themselves.
 async function copyText(element, text) {
 	try {

@@ -9,6 +9,15 @@ const read = {
 
 let pending; // browsers allow one request at a time
 
+// On a shared computer, the browser is to use a phone or a security key, and not the computer itself.
+function forThisComputer(options) {
+	if (!document.body.hasAttribute("data-shared")) {
+		return options;
+	}
+	const authenticatorSelection = { ...options.authenticatorSelection, authenticatorAttachment: "cross-platform" };
+	return { ...options, authenticatorSelection, hints: ["security-key", "hybrid"] };
+}
+
 async function ask(button, mediation) {
 	pending?.abort();
 	pending = new AbortController();
@@ -16,7 +25,7 @@ async function ask(button, mediation) {
 	const { passkey: method, options } = button.dataset;
 	const fields = button.form.elements;
 	try {
-		const request = { publicKey: read[method](JSON.parse(options)), signal };
+		const request = { publicKey: read[method](forThisComputer(JSON.parse(options))), signal };
 		if (mediation) {
 			request.mediation = mediation;
 		}

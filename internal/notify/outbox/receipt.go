@@ -199,7 +199,7 @@ func (c *Receipt) noteUntold(clientID, status, reason string) {
 
 // Finish waits briefly for the logout tokens, and returns the applications that may still have the person signed in. It can't fail,
 // because the lock-down has already happened. A logout whose outcome is unknown counts as pending.
-func (c *Receipt) Finish(ctx context.Context) (all []api.UnconfirmedApplication) {
+func (c *Receipt) Finish(ctx context.Context) []api.UnconfirmedApplication {
 	ctx, cancel := context.WithTimeout(ctx, receiptWait)
 	defer cancel()
 	var now iam.Time
@@ -210,6 +210,10 @@ func (c *Receipt) Finish(ctx context.Context) (all []api.UnconfirmedApplication)
 		return nil
 	})
 	c.auditUnsupported(ctx, now)
+	return c.awaitLogouts(ctx)
+}
+
+func (c *Receipt) awaitLogouts(ctx context.Context) (all []api.UnconfirmedApplication) {
 	for c.awaitsFirstAttempt() && ctx.Err() == nil {
 		select {
 		case <-ctx.Done():

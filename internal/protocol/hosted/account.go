@@ -116,11 +116,7 @@ func (s *Site) changeAccount(ctx context.Context, q *Request, b *iam.Browser) (*
 	case q.Form.Has(fieldUnlink):
 		return s.unlink(ctx, q, b)
 	case q.Form.Has(fieldEverywhere):
-		index, err := s.SignIn.SignOutEverywhere(ctx, q.From, b.UserID)
-		if err != nil {
-			return nil, err
-		}
-		return s.signedOut(q, &Reply{Index: index})
+		return s.signOutEverywhere(ctx, q, b)
 	case id == b.ID.String():
 		return s.signOut(ctx, q, signin.Logout{}, b)
 	case id != "":
@@ -136,6 +132,17 @@ func (s *Site) changeAccount(ctx context.Context, q *Request, b *iam.Browser) (*
 		return redirect(PathAccount), nil
 	}
 	return changed(pages.AppRemoved, index), err
+}
+
+func (s *Site) signOutEverywhere(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
+	index, err := s.SignIn.SignOutEverywhere(ctx, q.From, b.UserID)
+	if err != nil {
+		return nil, err
+	}
+	if b.Shared { // the computer must still forget the person
+		return s.signOut(ctx, q, signin.Logout{}, b)
+	}
+	return s.signedOut(q, &Reply{Index: index})
 }
 
 // sendVerification mails the link that verifies the address of somebody who is signed in.

@@ -14,7 +14,7 @@ func navigationFor(p pages.Page) *pages.Navigation {
 	switch p.(type) {
 	case pages.Applications, pages.WiFi, pages.AskForAccess:
 		n.Current = PathApplications
-	case pages.Account, pages.Activity, pages.ChangePassword, pages.APIKeys, pages.DevicePasswords, pages.SSH, pages.Sites:
+	case pages.Account, pages.Activity, pages.ChangePassword, pages.APIKeys, pages.DevicePasswords, pages.SSH, pages.Sites, pages.SharedComputer:
 		n.Current = PathAccount
 	case pages.ManagedGroups, pages.ManagedGroup:
 		n.Current = PathGroups

@@ -112,7 +112,7 @@ func (s *Site) finish(ctx context.Context, q *Request, r signin.Request, there b
 	q.From.Diagnosis.SigningIn(h.User.Username)
 	step := signin.SecondStep{
 		Code: q.Form.Get("code"), Passkey: q.Form.Get(fieldPasskey), Visit: s.cookie(q, cookieVisit), Remember: q.Form.Get(fieldRemember) != "",
-		Sent: q.codes().Kind, Name: q.Form.Get("name"), SetupCode: q.Form.Get(fieldSetupCode),
+		Sent: q.codes().Kind, Name: q.Form.Get("name"), SetupCode: q.Form.Get(fieldSetupCode), Shared: s.isShared(q),
 	}
 	if id, err := iam.ParseID(q.Form.Get(fieldNewApp)); err == nil {
 		step.App = id
@@ -130,7 +130,7 @@ func (s *Site) finish(ctx context.Context, q *Request, r signin.Request, there b
 	}
 	r.Proved = true
 	reply, err := s.signedIn(ctx, q, r, there, now, cookie)
-	if err == nil && q.Form.Get(fieldKnown) != "" && !usedOneTimeCode(h, now) {
+	if err == nil && q.Form.Get(fieldKnown) != "" && !s.isShared(q) && !usedOneTimeCode(h, now) {
 		err = s.rememberDevice(ctx, q, reply, now)
 	}
 	if err != nil || codes == nil {
@@ -162,9 +162,9 @@ func (s *Site) rememberDevice(ctx context.Context, q *Request, reply *Reply, b *
 }
 
 // knownDays is for how many days somebody can choose not to be asked again; 0: not at all.
-func (s *Site) knownDays(user iam.User) (int64, error) {
+func (s *Site) knownDays(q *Request, user iam.User) (int64, error) {
 	may, err := s.SignIn.MayKnowDevices(user)
-	if !may {
+	if !may || s.isShared(q) {
 		return 0, err
 	}
 	return s.Settings().DeviceDays, err
@@ -198,7 +198,7 @@ func (s *Site) askCode(ctx context.Context, q *Request, r signin.Request, h *sig
 			return nil, err
 		}
 	}
-	if page.KnownDays, err = s.knownDays(h.User); err != nil {
+	if page.KnownDays, err = s.knownDays(q, h.User); err != nil {
 		return nil, err
 	}
 	if page.NoCode = !has(login.MethodOTP) && page.SentTo == "" && !page.Recovery; page.Recovery {

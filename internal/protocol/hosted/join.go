@@ -166,7 +166,8 @@ type firstSignIn func(ctx context.Context) (*iam.Browser, string, error)
 func (s *Site) byPassword(q *Request, user iam.User) firstSignIn {
 	return func(ctx context.Context) (*iam.Browser, string, error) {
 		q.From.Diagnosis.SigningIn(user.Username)
-		return s.SignIn.LogIn(ctx, q.From, q.Peer(), signin.Credentials{Username: user.Username, Password: q.Form.Get("password"), Visit: s.visit(q)}, nil)
+		c := signin.Credentials{Username: user.Username, Password: q.Form.Get("password"), Visit: s.visit(q), Shared: s.isShared(q)}
+		return s.SignIn.LogIn(ctx, q.From, q.Peer(), c, nil)
 	}
 }
 

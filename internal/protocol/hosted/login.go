@@ -25,6 +25,9 @@ func (s *Site) SignInPage(ctx context.Context, q *Request) (*Reply, error) {
 	if q.isPost() {
 		return s.logIn(ctx, q, r, there, b)
 	}
+	if q.sharedSession != nil && q.Query.Get(fieldOther) != "" { // only a sign-out reaches all applications
+		return s.endSession(ctx, q, signin.Logout{At: s.Now(), ClientID: q.client}, b)
+	}
 	if b != nil && q.Query.Get(fieldOther) == "" && q.Query.Get(fieldAgain) == "" {
 		// Whoever comes back to this page by the browser's button has signed in meanwhile.
 		if !there {
@@ -43,6 +46,9 @@ func (s *Site) SignInPage(ctx context.Context, q *Request) (*Reply, error) {
 }
 
 func (s *Site) logIn(ctx context.Context, q *Request, r signin.Request, there bool, b *iam.Browser) (*Reply, error) {
+	if s.isReplayed(q) {
+		return s.askPassword(ctx, q, r, there, b, signin.Credentials{}, []pages.Fault{{Code: pages.SessionExpired}})
+	}
 	if q.askedPasskey() {
 		return s.logInByPasskey(ctx, q, r, there, b)
 	}
@@ -52,6 +58,7 @@ func (s *Site) logIn(ctx context.Context, q *Request, r signin.Request, there bo
 	}
 	q.From.Diagnosis.SigningIn(c.Username)
 	c.Visit = s.visit(q)
+	c.Shared = s.isShared(q)
 	if found, _ := s.found(q); found.Provider == "" { // else an identity is linked afterwards, for which the second factor must have been used
 		c.Device = s.cookie(q, cookieDevice)
 	}
@@ -88,7 +95,7 @@ func (s *Site) signedIn(ctx context.Context, q *Request, r signin.Request, there
 	q.replace(fieldOther, "") // or the sign-in page would ask again when a later step leads back to it
 	reply := new(Reply)
 	s.setBrowserCookie(reply, now, cookie)
-	s.set(reply, cookieReturning, s.Login.ReturningCookie(now.UserID), returningSeconds)
+	s.noteSignedIn(q, reply, now)
 	if now.Steps != 0 {
 		reply.Status, reply.Location = http.StatusSeeOther, addressOf(q.form(PathStep))
 		return reply, nil
@@ -118,6 +125,7 @@ func (s *Site) askPassword(ctx context.Context, q *Request, r signin.Request, th
 	p := pages.SignIn{
 		Passkey: passkey, UnknownPasskey: q.unknown, Form: q.form(PathLogin), Username: c.Username, MayRemember: s.Settings().SignIn.MayRemember(), Remember: c.Remember, Faults: faults,
 	}
+	p.MayRemember = p.MayRemember && !s.isShared(q)
 	p.Retry = retryOf(q, faults)
 	if s.Login.Mailer.Configured() {
 		p.Forgot = q.onward(PathForgot)

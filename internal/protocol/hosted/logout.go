@@ -68,7 +68,7 @@ func (s *Site) signOut(ctx context.Context, q *Request, l signin.Logout, b *iam.
 	var err error
 	if b != nil {
 		if f, err = s.SignIn.Farewell(l, *b); err == nil {
-			_, reply.Index, err = s.SignIn.SignOut(ctx, q.From, b.UserID, b.ID)
+			reply.Index, err = s.endBrowserSession(ctx, q, l, b)
 		}
 	} else if s.cookie(q, cookieBrowser) != "" {
 		reply.Index, err = s.SignIn.AwaitSignOut(ctx)
@@ -97,6 +97,10 @@ func (s *Site) leave(q *Request, reply *Reply, l signin.Logout) (*Reply, error) 
 // signedOut says so, and removes the cookie.
 func (s *Site) signedOut(q *Request, reply *Reply) (*Reply, error) {
 	s.set(reply, cookieBrowser, "", 0)
+	if s.isShared(q) {
+		reply.Status, reply.Location = http.StatusSeeOther, s.signInForNextPerson(q)
+		return reply, nil
+	}
 	page := pages.SignedOut{SignIn: PathLogin}
 	page.App, page.Return = s.SignIn.Home(q.client)
 	return s.show(q, reply, http.StatusOK, page)

@@ -43,7 +43,7 @@ func (s *Site) logInByPasskey(ctx context.Context, q *Request, r signin.Request,
 	if err != nil {
 		return s.askPassword(ctx, q, r, there, b, c, faultsOf(err, s.Now()))
 	}
-	answer := signin.PasskeyAnswer{JSON: q.Form.Get(fieldPasskey), Visit: s.cookie(q, cookieVisit), Remember: c.Remember}
+	answer := signin.PasskeyAnswer{JSON: q.Form.Get(fieldPasskey), Visit: s.cookie(q, cookieVisit), Remember: c.Remember, Shared: s.isShared(q)}
 	now, cookie, err := s.SignIn.LogInByPasskey(ctx, q.From, answer, b, proven)
 	if err = settle(err); err != nil {
 		faults := passkeyFaults(err, s.Now())

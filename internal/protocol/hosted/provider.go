@@ -55,7 +55,7 @@ func (s *Site) Leave(ctx context.Context, q *Request) (*Reply, error) {
 // depart sends the browser to the provider.
 func (s *Site) depart(ctx context.Context, q *Request, p iam.Provider, away signin.Away, b *iam.Browser, fresh bool) (*Reply, error) {
 	reply := new(Reply)
-	to, state, err := s.SignIn.Leave(ctx, p, away, s.visit(q), fresh)
+	to, state, err := s.SignIn.Leave(ctx, p, away, s.visit(q), fresh || s.mayHoldOthersSession(q))
 	if err != nil {
 		return s.providerFailed(ctx, q, p, away, b, err)
 	}
@@ -204,7 +204,7 @@ func (s *Site) logInByProvider(ctx context.Context, q *Request, p iam.Provider, 
 	var now *iam.Browser
 	cookie := ""
 	if err == nil {
-		now, cookie, err = s.SignIn.LogInByProvider(ctx, q.From, user, p, i, visit, b)
+		now, cookie, err = s.SignIn.LogInByProvider(ctx, q.From, user, p, i, visit, s.isShared(q), b)
 	}
 	if needed(err) != nil {
 		return s.secondStep(q, new(Reply), needed(err)), nil

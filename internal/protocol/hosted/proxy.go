@@ -50,7 +50,8 @@ type Proxied struct {
 // The cookies of such a website. Their names end with a digest of the client_id, because applications may share a host.
 const (
 	cookieProxySession = "keystone-app-"
-	cookieProxyLogin   = "keystone-app-login-" // the code_verifier, which binds a sign-in to this browser
+	cookieProxyLogin   = "keystone-app-login-"  // the code_verifier, which binds a sign-in to this browser
+	cookieProxyShared  = "keystone-app-shared-" // the website was last used in a session on a shared computer
 )
 
 // FindSite tells whether the request is for a site of the application. The error says what is wrong with the registration.
@@ -115,6 +116,8 @@ func (s *Site) Gate(ctx context.Context, p *Proxied, signedIn bool) (*Reply, err
 		return s.proxyCallback(ctx, p, signedIn)
 	case path == signin.ProxyLogout:
 		return redirect(s.SignIn.Issuer() + with(PathLogout, "client_id", p.App.ClientID)), nil
+	case path == signin.ProxyForget:
+		return s.proxyForget(p, signedIn), nil
 	case signedIn || !p.Navigates:
 		return nil, nil
 	case p.Method != http.MethodGet: // the form is lost, and its address may take nothing else
@@ -192,11 +195,11 @@ func (s *Site) proxyCallback(ctx context.Context, p *Proxied, signedIn bool) (*R
 	case !answer.Has("code"): // the browser comes from a sibling site
 		return s.proxySignIn(p, state), nil
 	}
-	cookie, err := s.SignIn.OAuth.OpenProxySession(ctx, p.From, p.App, answer.Get("code"), p.site.Callback(), verifier)
+	cookie, session, err := s.SignIn.OAuth.OpenProxySession(ctx, p.From, p.App, answer.Get("code"), p.site.Callback(), verifier)
 	switch {
 	case err == nil:
 		reply.Cookies = append(reply.Cookies, p.newCookie(cookieProxySession, cookie))
-		return reply, nil
+		return reply, s.beginTurnAtWebsite(p, reply, session)
 	case iam.CodeOf(err) != iam.InvalidGrant:
 		return nil, err
 	case state.tries < maxProxyTries:

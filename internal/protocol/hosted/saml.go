@@ -144,5 +144,8 @@ func (s *Site) farewellAnswered(ctx context.Context, q *Request, done bool) (*Re
 		return redirect(PathLogin), nil
 	}
 	f.Partial = f.Partial || !done
+	if done {
+		s.noteTold(q, f.Asked)
+	}
 	return s.sayFarewell(ctx, q, new(Reply), f)
 }

@@ -79,6 +79,6 @@ func (s *Site) redeemSetup(ctx context.Context, q *Request, setup accounts.Setup
 func (s *Site) setUpPasskey(ctx context.Context, q *Request, setup accounts.Setup, answer string) (uint64, firstSignIn, error) {
 	index, proof, err := s.Accounts.SetUpPasskey(ctx, q.From, setup, accounts.NewPasskey{Name: q.Form.Get("name"), JSON: answer, Bound: s.cookie(q, cookieVisit)})
 	return index, func(ctx context.Context) (*iam.Browser, string, error) {
-		return s.SignIn.LogInByNewPasskey(ctx, q.From, setup.User.ID, proof)
+		return s.SignIn.LogInByNewPasskey(ctx, q.From, setup.User.ID, proof, s.isShared(q))
 	}, err
 }

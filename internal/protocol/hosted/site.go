@@ -58,6 +58,11 @@ type Request struct {
 	unknown           string     // credential id of a passkey that nobody has
 	user              iam.ID     // who is signed in, once that is known
 	From              fsm.Origin // who asks, for the log of changes
+
+	ByPerson      bool         // see OpenedByPerson
+	sharedSession *iam.Browser // the session on a shared computer, once that is known
+	localPasskey  bool         // a passkey was refused because it is stored on a shared computer
+
 	// Peer describes the caller to login.Authenticate, and CountSignIn counts its outcome in the metrics.
 	Peer        func() *login.Peer
 	CountSignIn func(error)
@@ -89,6 +94,8 @@ type Reply struct {
 	Type     string // of a download
 	Policy   string // Content-Security-Policy
 	Index    uint64 // of the last change that the reply reflects; 0: none
+
+	ClearCache bool // the browser is to drop the cached pages of the website behind a proxy
 }
 
 // policy allows pages what is embedded in the program, and nothing else. It says nothing of form-action: Chromium would apply
@@ -139,6 +146,12 @@ func (s *Site) browser(ctx context.Context, q *Request) (*iam.Browser, error) {
 		q.From.Diagnosis.About(b.UserID)
 		q.user = b.UserID
 	}
+	if b != nil && b.Shared {
+		q.sharedSession = b
+		if q.ByPerson {
+			s.SignIn.NoteActivity(ctx, *b)
+		}
+	}
 	return b, err
 }
 
@@ -173,14 +186,17 @@ func (s *Site) show(q *Request, r *Reply, status int, p pages.Page) (*Reply, err
 	if err := s.brand(q, &frame); err != nil {
 		return nil, err
 	}
+	if r.Policy == "" {
+		r.Policy = policy
+	}
+	if err := s.frameSharing(q, r, p, &frame); err != nil {
+		return nil, err
+	}
 	var b bytes.Buffer
 	if err := pages.Write(&b, frame, p); err != nil {
 		return nil, err
 	}
 	r.Status, r.Page = status, b.Bytes()
-	if r.Policy == "" {
-		r.Policy = policy
-	}
 	return r, nil
 }
 
@@ -236,6 +252,8 @@ func (s *Site) Own(h Handler) Handler {
 				return reply, nil
 			}
 		}
+		s.readSharedChoice(q)
+		s.refuseLocalPasskey(q)
 		return h(ctx, q)
 	}
 }

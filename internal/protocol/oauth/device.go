@@ -156,7 +156,7 @@ func (s *Service) deviceCode(ctx context.Context, r request) (authorization, err
 	}
 	code.User, code.Browser, code.Index = asked.User, asked.Browser, asked.Index
 	code.Grant.Scope, code.Grant.Audience = asked.Scope, asked.Audience
-	// The device goes on when the person signs out of the browser in which it was allowed.
+	// The device goes on when the person signs out of the browser in which it was allowed, unless that is a shared one.
 	return s.authorizeCode(ctx, r, code, r.DeviceCode, true)
 }
 

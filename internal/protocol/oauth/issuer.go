@@ -192,7 +192,7 @@ func (s *Service) fillForSession(m access.Moment, a authorization, c *token.Clai
 	}
 	rights, err := access.Grant(m, subject, a.client, access.Ask{Scope: session.Scope, Audience: session.Audience}, a.ask)
 	// Not beyond the session, by whose end every token of it can be taken back.
-	rights.Seconds = min(rights.Seconds, session.ExpiresAt.Unix()-c.IssuedAt)
+	rights.Seconds = min(rights.Seconds, access.WithinSharedSession(m.State, session.Browser, session.ExpiresAt.Unix())-c.IssuedAt)
 	c.Type, c.Subject, c.ID, c.SessionID = token.TypeAccess, session.UserID.String(), session.TokenID, session.ID
 	c.Epoch, c.AuthTime, c.ACR, c.AMR = s.View.Epoch().Of(session.Index), session.AuthTime.Unix(), session.ShownACR(), session.AMR
 	afterFeed := access.OnlyMendsFeed(m, subject.User, a.client)

@@ -33,6 +33,7 @@ func (s *Service) signIDToken(ctx context.Context, a authorization, accessToken 
 	expires := now.Unix() + idTokenSeconds
 	if err := s.withSubject(session.UserID, func(r *store.Reader, subject *access.Subject) error {
 		values = claims.For(claims.IDToken, r, subject, claims.Release{Client: client, Scope: scope, Named: session.IDTokenClaims}).ByName
+		expires = access.WithinSharedSession(r, session.Browser, expires)
 		expires = access.Deadline(r, access.Issued{Subject: subject, Client: client, NamesGroups: values["groups"] != nil, Expires: expires})
 		return s.checkFeed(s.moment(r), a)
 	}); err != nil {

@@ -19,22 +19,22 @@ const proxyCookiePrefix = "ksw_"
 
 // OpenProxySession exchanges an authorization code for the cookie of a website behind a proxy. The cookie is no token, and nobody
 // learns the session's refresh token: the website sees its cookie, and must be able to open nothing else with it.
-func (s *Service) OpenProxySession(ctx context.Context, o fsm.Origin, client *iam.Client, text, redirectURI, verifier string) (cookie string, err error) {
+func (s *Service) OpenProxySession(ctx context.Context, o fsm.Origin, client *iam.Client, text, redirectURI, verifier string) (cookie string, id iam.ID, err error) {
 	code, ok := s.openCode(text, codePrefix, codePurpose)
 	if !ok || code.Grant.Client != client.ClientID || code.Grant.Challenge == "" || s.Now().Sub(code.IssuedAt) > iam.CodeLifetime {
-		return "", badCode()
+		return "", id, badCode()
 	}
 	if err := code.Grant.proven(redirectURI, verifier); err != nil {
-		return "", err
+		return "", id, err
 	}
 	session, _ := s.newSession(authorization{client: client, login: &newLogin{user: code.User, browser: code.Browser}})
 	random := secret.NewBrowserSecret()
 	digest := secret.DigestOf(random)
 	session.ProxyCookie = digest[:]
 	if _, err := s.spendCode(ctx, o, text, code.Index, *session); err != nil {
-		return "", err
+		return "", id, err
 	}
-	return proxyCookiePrefix + session.ID.String() + "." + random, nil
+	return proxyCookiePrefix + session.ID.String() + "." + random, session.ID, nil
 }
 
 // ProxyVisitor returns what an access token of the application would say now about the holder of its cookie, and nil if that opens

@@ -45,7 +45,8 @@ func (s *Service) SAMLValues(b iam.Browser, client *iam.Client) (p SAMLPerson, e
 		for name, value := range claims.For(claims.SAML, r, subject, claims.Release{Named: []string{"email", "preferred_username"}}).ByName {
 			p.Names[name] = claims.Texts(value)
 		}
-		p.Until = iam.TimeOf(time.Unix(access.Deadline(r, access.Issued{Subject: subject, Client: client, Expires: b.EndsAt.Unix()}), 0))
+		end := access.WithinSharedSession(r, b.ID, b.EndsAt.Unix())
+		p.Until = iam.TimeOf(time.Unix(access.Deadline(r, access.Issued{Subject: subject, Client: client, Expires: end}), 0))
 		return nil
 	})
 	return p, err

@@ -114,8 +114,12 @@ func (w *writer) caddyWebsite(s *site) {
 				uri /api/v1/auth/verify?application={{client}}&mode=forward
 				header_up X-Forwarded-Proto {{scheme}}
 				header_up X-Forwarded-Host {{host}}
-				copy_headers {{headers}}
+				copy_headers {{headers}} X-Keystone-Cache-Control
 			}
+			# Keeps pages out of the cache of a shared computer.
+			@{{id}}-shared header X-Keystone-Cache-Control no-store
+			header @{{id}}-shared +Cache-Control no-store
+			request_header -X-Keystone-Cache-Control
 			# If Keystone omits a header, older versions of Caddy set it to the text of a placeholder. The next line empties such values.
 			request_header * * ^.http\.reverse_proxy\.header\..*() $1
 			# On paths that need no sign-in there is no user, so remove the X-Auth headers.

@@ -127,6 +127,9 @@ func (w *writer) nginxWebsite(s *site) {
 	w.write(`
         auth_request /_keystone/{{id}};
         error_page 401 403 500 = @keystone-{{id}};
+        # Keeps pages out of the cache of a shared computer. If your http block has add_header lines, repeat them here.
+        auth_request_set $keystone_cache $upstream_http_x_keystone_cache_control;
+        add_header Cache-Control $keystone_cache always;
         # The X-Auth headers below tell the website who the user is. nginx overwrites them, so a visitor can't forge them.
         # If a visitor forges one of the other X-Auth identity headers, Keystone refuses the request.`)
 	for i, header := range s.Headers {

@@ -43,6 +43,7 @@ func (s *Service) browser(c secret.BrowserCookie, entry func(*store.Reader, iam.
 type Credentials struct {
 	Username, Password string
 	Remember           bool // stay signed in after the browser was closed
+	Shared             bool // other people use this browser too
 	// Visit is what only this browser knows. A login that needs a second factor goes on in it alone.
 	Visit string
 	// Device is the cookie of a known device, if the browser has one.
@@ -56,7 +57,7 @@ func (s *Service) LogIn(ctx context.Context, o fsm.Origin, peer *login.Peer, c C
 	_, err = s.Login.Authenticate(ctx, login.Attempt{
 		Name: c.Username, Password: c.Password, Visit: c.Visit, Origin: o, Peer: peer, OnPage: true,
 		Open: func(ctx context.Context, user iam.ID, proofs []fsm.Proof) (err error) {
-			b, cookie, err = s.start(ctx, o, user, c.Remember, was, s.known(user, c.Device, was, proofs[0])...)
+			b, cookie, err = s.start(ctx, o, user, stay{c.Remember, c.Shared}, was, s.known(user, c, was, proofs[0])...)
 			return err
 		},
 	})
@@ -68,6 +69,7 @@ type PasskeyAnswer struct {
 	JSON     string // the AuthenticationResponseJSON
 	Visit    string // what the challenge was bound to
 	Remember bool   // stay signed in after the browser was closed
+	Shared   bool   // as in Credentials
 }
 
 // LogInByPasskey is LogIn for somebody who uses a passkey in place of name and password. proven may refuse after the passkey
@@ -84,7 +86,7 @@ func (s *Service) LogInByPasskey(ctx context.Context, o fsm.Origin, a PasskeyAns
 	var b *iam.Browser
 	cookie := ""
 	if err == nil {
-		b, cookie, err = s.start(ctx, o, id, a.Remember, was, proof)
+		b, cookie, err = s.start(ctx, o, id, stay{a.Remember, a.Shared}, was, proof)
 	}
 	if iam.CodeOf(err) == iam.InvalidGrant {
 		s.Login.PasskeyRefused(o, id, err)
@@ -92,8 +94,12 @@ func (s *Service) LogInByPasskey(ctx context.Context, o fsm.Origin, a PasskeyAns
 	return b, cookie, err
 }
 
+// stay says how long a new browser session is to last. A shared computer wins over the wish to be remembered.
+type stay struct{ remember, shared bool }
+
 // start opens a browser session for somebody who has proven who they are, or goes on with the one that there is.
-func (s *Service) start(ctx context.Context, o fsm.Origin, user iam.ID, remember bool, was *iam.Browser, proofs ...fsm.Proof) (*iam.Browser, string, error) {
+// A private session never becomes a shared one, because its applications may have offline access: it is replaced.
+func (s *Service) start(ctx context.Context, o fsm.Origin, user iam.ID, how stay, was *iam.Browser, proofs ...fsm.Proof) (*iam.Browser, string, error) {
 	o.Diagnosis.About(user)
 	if err := s.Login.FollowDirectory(ctx, user); err != nil { // the first factor may be minutes old
 		return nil, "", err
@@ -103,15 +109,18 @@ func (s *Service) start(ctx context.Context, o fsm.Origin, user iam.ID, remember
 	digest := secret.DigestOf(cookie.Secret)
 	client := state.SinceVersion(s.State, 4, o.Diagnosis.Application())
 	var cmd fsm.Command
-	if was != nil && was.UserID == user {
+	if was != nil && was.UserID == user && (was.Shared || !how.shared) {
 		cookie.ID = was.ID
 		cmd = &fsm.ProveBrowser{ID: was.ID, Secret: was.Secret, Next: digest[:], Proofs: proofs, Client: client}
 	} else {
 		times := s.View.Settings().SignIn
-		idle, longest := times.Of(remember)
+		idle, longest := times.Of(how.remember)
+		if how.shared {
+			idle, longest = times.OfShared()
+		}
 		start := &fsm.StartBrowser{Proofs: proofs, Client: client, Browser: iam.Browser{
-			ID: cookie.ID, UserID: user, Secret: digest[:], Remembered: remember && times.MayRemember(),
-			IdleSeconds: int64(idle.Seconds()), EndsAt: s.Now().Add(longest),
+			ID: cookie.ID, UserID: user, Secret: digest[:], Remembered: how.remember && times.MayRemember() && !how.shared,
+			IdleSeconds: int64(idle.Seconds()), EndsAt: s.Now().Add(longest), Shared: how.shared,
 		}}
 		if was != nil {
 			start.Replaces = was.ID

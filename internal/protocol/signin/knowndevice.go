@@ -13,10 +13,10 @@ import (
 
 // known adds the proof of a known device to that of a login. Somebody who is signed in and proves again who they are is always
 // asked for the second factor: what needs a fresh login relies on it.
-func (s *Service) known(user iam.ID, device string, was *iam.Browser, first fsm.Proof) []fsm.Proof {
+func (s *Service) known(user iam.ID, entered Credentials, was *iam.Browser, first fsm.Proof) []fsm.Proof {
 	proofs := []fsm.Proof{first}
-	c, ok := secret.ParseBrowserCookie(device)
-	if ok && (was == nil || was.UserID != user) {
+	c, ok := secret.ParseBrowserCookie(entered.Device)
+	if ok && !entered.Shared && (was == nil || was.UserID != user) {
 		digest := secret.DigestOf(c.Secret)
 		proofs = append(proofs, fsm.Proof{Method: fsm.ByDevice, Factor: c.ID, Digest: digest[:]})
 	}

@@ -8,9 +8,9 @@ import (
 )
 
 // LogInByNewPasskey is LogInByPasskey for somebody who has just created the passkey with an invitation, which is the proof.
-func (s *Service) LogInByNewPasskey(ctx context.Context, o fsm.Origin, user iam.ID, proof fsm.Proof) (*iam.Browser, string, error) {
+func (s *Service) LogInByNewPasskey(ctx context.Context, o fsm.Origin, user iam.ID, proof fsm.Proof, shared bool) (*iam.Browser, string, error) {
 	if err := s.Login.MayLogIn(ctx, o, user); err != nil {
 		return nil, "", err
 	}
-	return s.start(ctx, o, user, false, nil, proof)
+	return s.start(ctx, o, user, stay{shared: shared}, nil, proof)
 }

@@ -143,7 +143,7 @@ func (s *Service) SignUp(ctx context.Context, o fsm.Origin, p iam.Provider, i fe
 }
 
 // LogInByProvider is LogIn for somebody who has come back from an identity provider.
-func (s *Service) LogInByProvider(ctx context.Context, o fsm.Origin, user iam.ID, p iam.Provider, i federation.Identity, visit string, was *iam.Browser) (*iam.Browser, string, error) {
+func (s *Service) LogInByProvider(ctx context.Context, o fsm.Origin, user iam.ID, p iam.Provider, i federation.Identity, visit string, shared bool, was *iam.Browser) (*iam.Browser, string, error) {
 	o.Diagnosis.About(user)
 	if err := s.Login.MayLogIn(ctx, o, user); err != nil {
 		return nil, "", err
@@ -158,7 +158,7 @@ func (s *Service) LogInByProvider(ctx context.Context, o fsm.Origin, user iam.ID
 	if i.SAML != (iam.SAMLLogin{}) {
 		proof.SAML = &i.SAML
 	}
-	b, cookie, err := s.start(ctx, o, user, false, was, proof)
+	b, cookie, err := s.start(ctx, o, user, stay{shared: shared}, was, proof)
 	if err = s.Login.AskSecondFactor(err, user, proof, login.Place{Visit: visit}); iam.CodeOf(err) == iam.InvalidGrant && err != nil {
 		s.Login.IdentityRefused(o, user, err)
 	}

@@ -12,6 +12,7 @@ const (
 	ProxyFolder   = "/.keystone/"
 	ProxyCallback = iam.ProxyCallback
 	ProxyLogout   = ProxyFolder + "logout"
+	ProxyForget   = ProxyFolder + "forget" // has a shared computer drop the site's cookies and cached pages
 )
 
 // ProxySite is a website whose proxy lets Keystone sign people in. It is registered as a redirect URI that ends with ProxyCallback.

@@ -29,6 +29,8 @@ type Farewell struct {
 	Began   iam.Time    `cbor:"4,keyasint"`
 	// Provider is the login at an identity provider that is to end too. It is told last.
 	Provider *iam.SAMLLogin `cbor:"5,keyasint,omitempty"`
+	// Asked is the application or identity provider whose answer comes next.
+	Asked iam.ID `cbor:"1840,keyasint,omitzero"`
 }
 
 // samlLogin is somebody's login to an application.
@@ -158,6 +160,7 @@ func (s *Service) Next(ctx context.Context, f Farewell) (*Answer, *Farewell, err
 		login := f.Left[0]
 		f.Left = f.Left[1:]
 		if client, to, ok := s.logoutService(login.Client); ok {
+			f.Asked = s.rowOf(client)
 			p, err := signer.Ask(to, login.Subject, login.Session.String(), s.Now())
 			return &Answer{RedirectURI: to.Destination, FormPost: to.Post, Client: client, Parameters: p}, &f, err
 		}
@@ -166,6 +169,7 @@ func (s *Service) Next(ctx context.Context, f Farewell) (*Answer, *Farewell, err
 	if login := f.Provider; login != nil {
 		f.Provider = nil
 		if to, ok := s.providerLogout(ctx, login.Provider); ok {
+			f.Asked = login.Provider
 			p, err := signer.Ask(to, login.Subject, login.Session, s.Now())
 			return &Answer{RedirectURI: to.Destination, FormPost: to.Post, Parameters: p}, &f, err
 		}

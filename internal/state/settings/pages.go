@@ -64,6 +64,10 @@ func pageSettings() []Setting {
 			Name: "KEYSTONE_SIGN_IN_REMEMBER_DAYS", Doc: "how long people stay signed in if they choose \"Stay signed in\"; 0 hides this option",
 			Want: "a whole number of days from 0 to 365, such as 30",
 		}, func(t *iam.SignInTimes) *int64 { return &t.Remember }, iam.SignInRemember, 24*time.Hour, 0, 365),
+		signInTime(Setting{
+			Name: iam.SharedIdleSetting, Doc: "how long people stay signed in on a shared computer without using it",
+			Want: "a whole number of minutes from 1 to 720, such as 15",
+		}, func(t *iam.SignInTimes) *int64 { return &t.SharedIdle }, iam.SharedIdle, time.Minute, 1, 720),
 		{
 			Name: "KEYSTONE_PASSKEY_DOMAIN",
 			Doc:  "domain that passkeys are bound to (default: the host of KEYSTONE_PUBLIC_URL). You can change it only if nobody has a passkey",

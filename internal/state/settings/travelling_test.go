@@ -10,6 +10,8 @@ func TestWhichValueIsStricter(t *testing.T) {
 		"ACCESS_TOKEN_EXPIRE_MINUTES": {{"15", "5"}}, "REFRESH_TOKEN_EXPIRE_DAYS": {{"30", "7"}}, "SERVICE_TOKEN_EXPIRE_MINUTES": {{"15", "5"}},
 		"KEYSTONE_SIGN_IN_IDLE_MINUTES": {{"600", "480"}, {"480", "30"}}, "KEYSTONE_SIGN_IN_HOURS": {{"200", "168"}, {"168", "12"}},
 		"KEYSTONE_SIGN_IN_REMEMBER_DAYS": {{"30", "1"}, {"1", "0"}}, "KEYSTONE_SESSION_LIMIT": {{"0", "20"}, {"3", "1"}},
+		"KEYSTONE_SHARED_COMPUTER_IDLE_MINUTES": {{"60", "15"}, {"15", "5"}},
+
 		"PASSWORD_MIN_LENGTH": {{"8", "12"}}, "PASSWORD_PREVENT_REUSE_COUNT": {{"0", "5"}}, "PASSWORD_MAX_AGE_DAYS": {{"0", "365"}, {"365", "90"}},
 		"KEYSTONE_COMMAND_LINE_LOGIN":     {{"true", "false"}},
 		"KEYSTONE_LOCKOUT_UNTIL_UNLOCKED": {{"false", "true"}},

@@ -35,6 +35,7 @@ func TestGeneratedConfiguration(t *testing.T) {
 			{"a visitor cannot choose the host", hostCannotBeSwapped},
 			{"preflights and a second host", secondHost},
 			{"a second host in Chromium", secondHostInChromium},
+			{"a shared computer forgets a website", sharedComputerForgets},
 			{"browsers get pages", browsersGetPages},
 			{"large bodies", largeBodies},
 			{"rate limits keep their status", rateLimit},

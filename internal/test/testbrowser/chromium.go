@@ -134,6 +134,13 @@ func (b *Chromium) Open(address string) *Chromium {
 	return b
 }
 
+// Back presses the Back button.
+func (b *Chromium) Back() *Chromium {
+	b.Helper()
+	b.call(http.MethodPost, "/back", nil, nil)
+	return b
+}
+
 // At is the address that the browser shows.
 func (b *Chromium) At() (address string) {
 	_ = b.try(http.MethodGet, "/url", nil, &address)

@@ -1,6 +1,7 @@
 import { DropdownMenu } from "radix-ui";
 import { base } from "./api/base";
 import { api } from "./api/client";
+import { onSharedComputer } from "./api/session";
 import { Face } from "./ui/face";
 
 // Person is who is signed in, with a menu.
@@ -25,7 +26,10 @@ export function Person() {
 					<a href={`${base}/docs`}>API documentation</a>
 				</DropdownMenu.Item>
 				<DropdownMenu.Item asChild>
-					<a href={`${base}/logout`}>Sign out</a>
+					<a href={`${base}/account/shared-computer`}>Shared computer</a>
+				</DropdownMenu.Item>
+				<DropdownMenu.Item asChild>
+					<a href={`${base}/logout`}>{onSharedComputer() ? "Switch person" : "Sign out"}</a>
 				</DropdownMenu.Item>
 			</DropdownMenu.Content>
 		</DropdownMenu.Root>

@@ -57,6 +57,9 @@ var samples = map[string]struct{ good, bad []string }{
 	"KEYSTONE_SIGN_IN_IDLE_MINUTES":   {[]string{"1", "480", "525600"}, []string{"0", "525601", "8h"}},
 	"KEYSTONE_SIGN_IN_HOURS":          {[]string{"1", "168", "8760"}, []string{"0", "8761", "7d"}},
 	"KEYSTONE_SIGN_IN_REMEMBER_DAYS":  {[]string{"0", "30", "365"}, []string{"-1", "366", "never"}},
+
+	"KEYSTONE_SHARED_COMPUTER_IDLE_MINUTES": {[]string{"1", "15", "720"}, []string{"0", "721", "5m"}},
+
 	"KEYSTONE_PASSKEY_DOMAIN":         {[]string{"example.com", "auth.example.com", "localhost"}, []string{"https://example.com", "Example.com", "10.0.0.7", ".com", "bücher.example"}},
 	"KEYSTONE_BRAND_NAME":             {[]string{"Northwind", "Größe & Söhne"}, []string{strings.Repeat("a", 101)}},
 	"KEYSTONE_BRAND_COLOR":            {[]string{"#284ea7", "#FFFFFF"}, []string{"blue", "284ea7", "#fff"}},

@@ -10,6 +10,9 @@ def application(environ, start_response):
     told["PATH_INFO"], told["REQUEST_METHOD"] = environ["PATH_INFO"], environ["REQUEST_METHOD"]
     told["BODY_LENGTH"] = str(len(environ["wsgi.input"].read(int(environ.get("CONTENT_LENGTH") or 0))))
     headers = [("Content-Type", "text/plain"), ("X-Application", "yes")]
+    if environ["PATH_INFO"].startswith("/careless/"):  # leaves as much as it can in the browser
+        headers[0] = ("Content-Type", "text/html")
+        headers += [("Cache-Control", "private, max-age=3600"), ("Set-Cookie", f"own={told['HTTP_X_AUTH_USERNAME']}; Path=/; Max-Age=3600")]
     if "HTTP_ORIGIN" in environ:
         headers += [("Access-Control-Allow-Origin", environ["HTTP_ORIGIN"]), ("Access-Control-Allow-Credentials", "true")]
     start_response("200 OK", headers)

@@ -128,4 +128,12 @@ func TestSAMLLogout(t *testing.T) {
 	sentTo("/slo", "SAMLRequest")
 	b.Open(logoutMessage(t, "SAMLResponse", logoutResponse)).Shows(`id="logout-login"`)
 	b.Open(testcluster.Issuer + "/account").Shows(`id="login-submit"`)
+
+	// A shared computer names the application until it has answered.
+	b.Submit("username", "alice", "password", testcluster.Password, "shared", "on").Open(testcluster.AuthnRequest(t, testcluster.Wiki, ""))
+	c.WaitAgreed()
+	b.Open(testcluster.Issuer + "/account").With("switch-person")
+	sentTo("/slo", "SAMLRequest")
+	b.Open(testcluster.Issuer + "/login").Shows(`id="shared-untold"`)
+	b.Open(logoutMessage(t, "SAMLResponse", logoutResponse)).Shows(`id="shared-signed-out"`)
 }

@@ -21,6 +21,10 @@ export const defaultPasswordLength: LengthLimits = { min: 8, max: 128 };
 let held: Session | undefined;
 let asking: Promise<Session> | undefined;
 
+let shared = false;
+
+export const onSharedComputer = () => shared;
+
 const minute = 60_000;
 
 export async function session(): Promise<Session> {
@@ -49,9 +53,14 @@ async function ask(): Promise<Session> {
 	if (!answer.ok) {
 		throw body;
 	}
+	if (body.shared_script) {
+		shared = true;
+		await import(/* @vite-ignore */ base + body.shared_script);
+	}
+	const lifetime = body.expires_in * 1000;
 	return {
 		token: body.access_token,
-		until: Date.now() + body.expires_in * 1000 - minute,
+		until: Date.now() + lifetime - Math.min(minute, lifetime / 2),
 		scopes: body.scope.split(" "),
 		mail: body.mail !== false,
 		passwordLength: { min: body.password_min_length ?? defaultPasswordLength.min, max: body.password_max_length ?? defaultPasswordLength.max },

@@ -26,6 +26,8 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"browser.finished": "signed in",
 	"browser.proved": "confirmed their identity",
 	"browser.started": "signed in",
+	"shared_computer.marked": "marked a browser as shared",
+	"shared_computer.unmarked": "removed the mark of a shared browser",
 	"login.succeeded": "signed in without opening a session, for example over LDAP or RADIUS",
 	"client.activity_changed": ["enabled {}", "disabled {}"],
 	"client.allowed_groups_changed": "changed which groups can use {}",

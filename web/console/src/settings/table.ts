@@ -23,6 +23,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			KEYSTONE_SIGN_IN_IDLE_MINUTES: "Idle timeout (minutes)",
 			KEYSTONE_SIGN_IN_HOURS: "Maximum time signed in (hours)",
 			KEYSTONE_SIGN_IN_REMEMBER_DAYS: "“Stay signed in” (days)",
+			KEYSTONE_SHARED_COMPUTER_IDLE_MINUTES: "Idle limit on shared computers (minutes)",
 			KEYSTONE_SESSION_LIMIT: "Maximum sessions per person",
 			KEYSTONE_SIGN_IN_NOTICE: "Text that people must accept at sign-in",
 			KEYSTONE_INACTIVE_DAYS: "Disable unused accounts (days)",

@@ -1,0 +1,109 @@
+package proxies_test
+
+import (
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/base64"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/test/need"
+	"github.com/keystone-auth/keystone/internal/test/testbrowser"
+	"github.com/keystone-auth/keystone/internal/test/testcluster"
+)
+
+// TestTwoPeopleShareABrowser uses a website that lets browsers cache its pages, and that names the person in a cookie of its own.
+func TestTwoPeopleShareABrowser(t *testing.T) {
+	need.Program(t, "nginx")
+	t.Parallel()
+	s := newStage(t, "nginx", func(*stage, *node.Config) {})
+	s.CreateUser("carol", "staff", "user")
+	s.startProxy(s.generate(api.ProxyOptions{Clients: []string{"app"}}))
+	// With --ignore-certificate-errors, Chromium would cache nothing.
+	b := testbrowser.NewChromium(t, "--host-resolver-rules=MAP *.example.com 127.0.0.1, MAP * ~NOTFOUND", "--no-proxy-server",
+		"--ignore-certificate-errors-spki-list="+s.publicKeyHashes())
+	signIn := func(name string) *testbrowser.Chromium {
+		return b.Type("#username", name).Type("#password", testcluster.Password).Click("#login-submit")
+	}
+	work := func(name string) {
+		for _, address := range []string{s.app + "/careless/inbox", s.app + "/careless/letter", s.auth + "/logout", s.auth + "/account"} {
+			if !strings.Contains(b.Open(address).Source(), name) {
+				t.Fatalf("%s does not show %s:\n%s", address, name, b.Source())
+			}
+		}
+	}
+	switchPerson := func() {
+		b.Click("#switch-person").Shows("#shared-signed-out")
+		b.Run(`return Promise.all([...document.images].map((image) => image.decode())).then(() => true)`, nil)
+	}
+	findsNothingOf := func(name string, steps int) {
+		t.Helper()
+		for step := range steps {
+			if page := b.Back().Source(); strings.Contains(page, name) {
+				t.Fatalf("%d steps back, %s shows %s:\n%s", step+1, b.At(), name, page)
+			}
+		}
+		if page := b.Open(s.app + "/careless/inbox").Source(); strings.Contains(page, name) {
+			t.Fatalf("the website shows %s:\n%s", name, page)
+		}
+	}
+
+	b.Open(s.auth + "/account/shared-computer")
+	signIn("chief").Click("#shared-mark").Shows("#shared-notice")
+
+	b.Open(s.app + "/careless/start")
+	signIn("alice").Arrives(s.app + "/careless/start")
+	work("alice")
+	switchPerson()
+	findsNothingOf("alice", 6)
+
+	signIn("carol").Arrives(s.app + "/careless/inbox")
+	work("carol")
+	switchPerson()
+	signIn("alice").Shows("#switch-person")
+	findsNothingOf("carol", 7)
+
+	// A page that was left open closes by itself when the session ends.
+	b.Open(s.auth + "/account").Shows("#switch-person")
+	b.Run(`return fetch("/logout", {method: "POST", redirect: "manual"}).then(() => document.dispatchEvent(new Event("visibilitychange")))`, nil)
+	b.Shows("#login-submit")
+}
+
+// publicKeyHashes names the keys of the proxy's certificates as Chromium wants them.
+func (s *stage) publicKeyHashes() string {
+	var hashes []string
+	for _, name := range hostNames {
+		file := filepath.Join(s.certificates, name)
+		sum := sha256.Sum256(must(tls.LoadX509KeyPair(file+".pem", file+".key"))(s.t).Leaf.RawSubjectPublicKeyInfo)
+		hashes = append(hashes, base64.StdEncoding.EncodeToString(sum[:]))
+	}
+	return strings.Join(hashes, ",")
+}
+
+func sharedComputerForgets(t *testing.T, s *stage) {
+	page, forget := s.app+"/careless/inbox", s.app+"/.keystone/forget"
+	isUncached := func(v visitor) bool { return slices.Contains(v.get(page).header.Values("Cache-Control"), "no-store") }
+	v := s.visitor(t, visitorIP)
+	v.Open(page).Submit(`id="shared"`, "username", "alice", "password", testcluster.Password, "shared", "on")
+	if !isUncached(v) && s.proxy != "traefik" { // which can't add a header on a condition
+		t.Error("a shared computer may cache the page")
+	}
+	if a := v.get(forget); a.header.Get("Clear-Site-Data") != "" {
+		t.Error("a link clears the website while the person is signed in")
+	}
+	v.Open(page).Shows("own=alice").Open(s.auth + "/account").Submit(`id="switch-person"`).Shows(forget)
+	if a := v.get(forget); a.header.Get("Clear-Site-Data") != `"cache"` {
+		t.Errorf("the cache is not cleared: %v", a.header)
+	}
+	// This browser has loaded no images, and the next person clears the checkbox.
+	if v.signIn(page, "alice").Shows("HTTP_COOKIE"); strings.Contains(v.Page, "own=") {
+		t.Errorf("the website gets the last person's cookie: %s", v.Page)
+	}
+	if isUncached(v) {
+		t.Error("a private computer may not cache the page")
+	}
+}

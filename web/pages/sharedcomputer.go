@@ -1,0 +1,61 @@
+package pages
+
+import (
+	"context"
+	"strconv"
+)
+
+// Sharing is what every page knows about other people who use the computer.
+type Sharing struct {
+	Offered      bool // forms that sign somebody in have the checkbox, and send shared=on
+	Shared       bool
+	Turn         string // these forms send it back
+	LocalPasskey bool   // a passkey was refused because it is stored on this computer
+
+	// While somebody is signed in on a shared computer:
+
+	Script      string // see SharedScript
+	IdleMinutes int
+	Switch      Form // signs them out
+
+	// After they have signed out:
+
+	SignedOut bool
+	Untold    []string // names of the apps that may still have them signed in
+	Forget    []string // addresses at which websites clear what the browser has kept
+}
+
+// SharedComputer lets an administrator mark the browser as shared. It sends mark=on or mark=off.
+type SharedComputer struct {
+	Form        Form
+	Marked      bool
+	IdleMinutes int
+}
+
+type sharedComputerTexts struct {
+	Title, Choice, Notice, Idle, Switch, SignedOut, Untold, UntoldAdvice, LocalPasskey, Device string
+	Explain, Cookie, Marked, Mark, Unmark                                                      string
+}
+
+func (SharedComputer) title(t *texts) string { return t.SharedComputer.Title }
+
+// SharedScript is the address of the script that closes a page when a browser session ends.
+func SharedScript(session string, idleSeconds int64) string {
+	return asset("shared.js") + "&session=" + session + "&idle=" + strconv.FormatInt(idleSeconds, 10)
+}
+
+type sharingKey struct{}
+
+// sharingOf returns Frame.Sharing to the parts of a page.
+func sharingOf(ctx context.Context) Sharing {
+	s, _ := ctx.Value(sharingKey{}).(Sharing)
+	return s
+}
+
+// autocomplete keeps a shared computer from suggesting one person's entries and passkeys to the next.
+func (s Sharing) autocomplete(usual string) string {
+	if s.Shared && usual != "new-password" {
+		return "off"
+	}
+	return usual
+}

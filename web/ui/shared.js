@@ -1,0 +1,33 @@
+// Runs in hosted pages and the console while somebody is signed in on a shared computer. It reports their activity,
+// and leaves the page when their session has ended, so that the next person finds nothing in a forgotten tab.
+
+const given = new URL(import.meta.url).searchParams;
+const activity = new URL(`../session/activity?session=${given.get("session")}`, import.meta.url);
+const idleLimit = 1000 * Number(given.get("idle"));
+const period = 10_000;
+
+let active = false;
+let confirmedAt = Date.now();
+
+async function check() {
+	const method = active ? "POST" : "GET";
+	active = false;
+	const answer = await fetch(activity, { method, signal: AbortSignal.timeout(period) }).catch(() => undefined);
+	if (answer?.ok) {
+		confirmedAt = Date.now();
+	} else if (answer?.status === 410 || Date.now() - confirmedAt > idleLimit) {
+		document.body.replaceChildren();
+		location.replace(new URL("../login", import.meta.url));
+	}
+}
+
+for (const type of ["keydown", "pointerdown", "wheel"]) {
+	addEventListener(type, () => (active = true), { capture: true, passive: true });
+}
+setInterval(check, period);
+document.addEventListener("visibilitychange", () => document.hidden || check());
+
+// The Back button must ask the server again, and must not send a form again.
+addEventListener("pagehide", () => document.body.replaceChildren());
+addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+history.replaceState(history.state, "", location.href);
