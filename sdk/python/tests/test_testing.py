@@ -3,6 +3,8 @@ import re
 import subprocess
 import sys
 import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import httpx
 import pytest
@@ -51,3 +53,39 @@ def test_a_failed_start_says_why_and_leaves_nothing(tmp_path, monkeypatch):
     with pytest.raises(DevServerError, match=r"missing\.yaml"):
         DevServer(program=PROGRAM, seed=tmp_path / "missing.yaml")
     assert not list(tmp_path.iterdir())
+
+
+def test_parallel_tests_get_tokens_for_any_scope():
+    scopes = ["stock:read", "stock-read", "api://stock/read", "patient/*.read", "read:" + "x" * 50]
+    with (
+        DevServer(program=PROGRAM) as server,
+        Introspector(**server.introspector_options(), timeout=PATIENT) as tokens,
+        ThreadPoolExecutor(len(scopes)) as pool,
+    ):
+        issued = list(pool.map(lambda scope: server.token("ada", scopes=[scope]), scopes))
+        assert [tokens.verify(token).scopes for token in issued] == [{scope} for scope in scopes]
+        assert tokens.verify(server.token("j.r.")).username == "j.r."
+        standard = ["openid", "email", "stock:read"]
+        assert tokens.verify(server.token("ada", scopes=standard)).scopes == set(standard)
+
+
+def test_the_dump_of_another_cluster_does_not_bring_its_address(tmp_path):
+    seed = tmp_path / "seed.yaml"
+    with DevServer(program=PROGRAM) as other:
+        other.token()
+        seed.write_text(other.run("dump"))
+    with DevServer(program=PROGRAM, seed=seed) as server:
+        metadata = http.get(f"{server.url}/.well-known/openid-configuration").json()
+        assert (metadata["issuer"], metadata["token_endpoint"]) == (server.url, f"{server.url}/oauth2/token")
+        assert server.token()
+
+
+def test_the_node_ends_with_tests_that_crash(tmp_path):
+    script = "import os, keystone_auth.testing as t; s = t.DevServer(); print(s.url, flush=True); os._exit(0)"
+    env = os.environ | {"KEYSTONE_PROGRAM": PROGRAM, "TMPDIR": str(tmp_path)}
+    url = subprocess.check_output([sys.executable, "-c", script], env=env, text=True).strip()
+    deadline = time.monotonic() + PATIENT
+    with pytest.raises((httpx.NetworkError, httpx.RemoteProtocolError)):
+        while time.monotonic() < deadline:
+            http.get(f"{url}/health")
+            time.sleep(0.05)

@@ -35,7 +35,7 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 	if !o.demoPortSet {
 		last += tries
 	}
-	port := d.listenForDemo(&d.Demo, o.demoPort, last)
+	port := d.listenForDemo(&d.Demo, d.listen, o.demoPort, last)
 	if port == 0 {
 		return fmt.Errorf("port %d, which is for the demo application, is in use: choose another one with --demo-port, or add --no-demo to start without the demo", o.demoPort)
 	}
@@ -43,7 +43,7 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 	if d.site == nil {
 		return nil
 	}
-	app, next := &d.site.Demo, d.listenForDemo(&d.site.Demo, port+1, port+tries)
+	app, next := &d.site.Demo, d.listenForDemo(&d.site.Demo, listenLocal, port+1, port+tries)
 	if next == 0 {
 		return fmt.Errorf("the site's demo application found no free port just above %d: choose another port with --demo-port, or add --no-demo to start without the demo", port)
 	}
@@ -52,12 +52,12 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 }
 
 // listenForDemo returns the first port of a range that it could take, or 0.
-func (d *Cluster) listenForDemo(app *devDemo, first, last int) int {
+func (d *Cluster) listenForDemo(app *devDemo, listen func(port int) ([]net.Listener, error), first, last int) int {
 	for port := first; port <= last; port++ {
 		if slices.ContainsFunc(d.allNodes(), func(n devNode) bool { return n.Port == port || n.ClusterPort == port }) {
 			continue
 		}
-		if app.listeners, _ = d.listen(port); app.listeners != nil {
+		if app.listeners, _ = listen(port); app.listeners != nil {
 			return port
 		}
 	}

@@ -30,6 +30,7 @@ type devOptions struct {
 	site, siteSet                  bool
 	data                           string
 	json                           bool
+	stopWithStdin                  bool
 	noRateLimit                    bool
 	ldap, radius                   bool
 	listen                         netip.Addr
@@ -90,6 +91,7 @@ to run tests.`,
 	f.BoolVar(&o.site, "site", false, "also run a site, which is a separate cluster that gets its users from this cluster. The command remembers this choice until you pass --site=false")
 	f.StringVar(&o.data, "data", DefaultData, "folder for the data of all nodes")
 	f.BoolVar(&o.json, "json", false, "print one line of JSON when the nodes are ready; all other output goes to standard error")
+	f.BoolVar(&o.stopWithStdin, "stop-with-stdin", false, "stop when standard input is closed, so that the cluster ends with the tests that started it")
 	f.BoolVar(&o.noRateLimit, "no-rate-limit", false, "disable all rate limits")
 	f.BoolVar(&o.ldap, "ldap", false, "make each node an LDAP server too, with one port for StartTLS and one for TLS")
 	f.BoolVar(&o.radius, "radius", false, "make each node a RADIUS and RadSec server too")
@@ -113,6 +115,12 @@ func (o *devOptions) read(nodes, port, demoPort, listen string) (err error) {
 	return err
 }
 
+// stdinClosed stops the cluster like SIGTERM, but never counts as the second signal that kills the nodes.
+type stdinClosed struct{}
+
+func (stdinClosed) Signal()        {}
+func (stdinClosed) String() string { return "end of input" }
+
 // runDev runs the cluster until a signal ends it.
 func runDev(ctx context.Context, o devOptions, out, progress io.Writer) error {
 	// The nodes die with the thread that started them, see dieWithParent; so it has to be this one.
@@ -122,6 +130,12 @@ func runDev(ctx context.Context, o devOptions, out, progress io.Writer) error {
 	signals := make(chan os.Signal, 64) // however many SIGHUPs wait, Ctrl-C must not be lost behind them
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer signal.Stop(signals)
+	if o.stopWithStdin {
+		go func() {
+			_, _ = io.Copy(io.Discard, os.Stdin)
+			signals <- stdinClosed{}
+		}()
+	}
 
 	d, err := openDev(o)
 	if err != nil {
@@ -144,7 +158,7 @@ func (f *fleet) run(ctx context.Context, out io.Writer, terminal bool) error {
 		return err
 	}
 	f.dev.warnIfExposed(f.progress)
-	starting, cancel := context.WithTimeout(ctx, servingTimeout)
+	starting, cancel := context.WithTimeout(ctx, servingTimeout+seedTimeout(f.options.seed))
 	defer cancel()
 	err := f.whileStarting(starting, func(ctx context.Context) error {
 		if err := waitServing(ctx, f.dev); err != nil {

@@ -263,7 +263,7 @@ func (f *fleet) stop() error {
 				unclean = append(unclean, fmt.Sprintf("%s (%s)", f.dev.allNodes()[e.index].Name, f.how(e)))
 			}
 		case s := <-f.signals:
-			if s != syscall.SIGHUP { // which asks for nodes, or comes from a terminal that is gone
+			if s == syscall.SIGINT || s == syscall.SIGTERM { // SIGHUP asks for nodes, or comes from a terminal that is gone
 				killed = true
 				f.signal(syscall.SIGKILL)
 			}

@@ -1,8 +1,10 @@
 package dev
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 	"strconv"
@@ -43,22 +45,49 @@ func (d *Cluster) listen(port int) ([]net.Listener, error) {
 }
 
 func (d *Cluster) warnIfExposed(progress io.Writer) {
-	if d.address.IsValid() && !d.address.IsLoopback() {
-		fmt.Fprintf(progress, "warning: other machines can reach this test cluster on port %d. It has no TLS, and treats every request "+
-			"as coming from this machine. Use it only on a network that you trust, and never with real accounts.\n", d.Port)
+	if !d.address.IsValid() || d.address.IsLoopback() {
+		return
+	}
+	fmt.Fprintf(progress, "warning: other machines can reach this test cluster on port %d. It has no TLS, and treats every request "+
+		"as coming from this machine. Use it only on a network that you trust, and never with real accounts.\n", d.Port)
+	if d.Demo.listeners != nil {
+		fmt.Fprintf(progress, "warning: they can also reach the demo application at %s. To leave it out, add --no-demo.\n", d.Demo.listeners[len(d.Demo.listeners)-1].Addr())
 	}
 }
 
-// pickPortRow returns the first of enough free ports for the load balancer, the nodes, a site and its link.
-func (d *Cluster) pickPortRow() int {
-	for {
-		first := d.pickPort()
-		free := true
+// claimFront takes the port of the load balancer, and chooses one for --port auto.
+func (d *Cluster) claimFront() (err error) {
+	if d.Port == 0 {
+		return d.claimPortRow()
+	}
+	if d.front, err = d.listen(d.Port); err != nil {
+		return fmt.Errorf("port %d is in use: choose another one with --port, such as --port %d", d.Port, otherPort(d.Port))
+	}
+	return nil
+}
+
+// claimPortRow finds free ports for the load balancer, the nodes, a site and its link. Rows never overlap, so holding the first
+// port reserves the others against clusters that start at the same time, as those of parallel tests do.
+func (d *Cluster) claimPortRow() error {
+	const rowLength = 16
+	for _, row := range rand.Perm(pickedPorts / rowLength) {
+		first := firstPickedPort + row*rowLength
+		front, err := d.listen(first)
+		if err != nil {
+			continue
+		}
+		free := !d.isClusterPort(first)
 		for port := first + 1; free && port <= first+len(d.Nodes)+2; port++ {
 			free = !d.isClusterPort(port) && portIsFree(localAddress(port))
 		}
 		if free {
-			return first
+			d.Port = first
+			d.front = front
+			return nil
+		}
+		for _, l := range front {
+			l.Close()
 		}
 	}
+	return errors.New("no free ports were found: choose one with --port")
 }

@@ -28,7 +28,7 @@ func opener(system string, terminal bool, env func(string) string) string {
 // offerConsole opens the console in the browser when somebody at a desktop presses Enter. It goes on until the program ends,
 // because a read from a terminal cannot be interrupted.
 func (f *fleet) offerConsole(in *os.File, out io.Writer) {
-	terminal := isatty.IsTerminal(in.Fd()) && isatty.IsTerminal(os.Stdout.Fd()) && !f.options.json
+	terminal := isatty.IsTerminal(in.Fd()) && isatty.IsTerminal(os.Stdout.Fd()) && !f.options.json && !f.options.stopWithStdin
 	program := opener(runtime.GOOS, terminal, os.Getenv)
 	if _, err := exec.LookPath(program); program == "" || err != nil {
 		return

@@ -6,6 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
@@ -45,6 +49,10 @@ func (d *Cluster) applySeed(ctx context.Context, operator *client.Client, seed *
 	if seed == nil {
 		return nil
 	}
+	dropAddressSettings(seed.Configuration.Settings, progress)
+	if err := d.adoptTokenClient(seed.Configuration.Clients); err != nil {
+		return err
+	}
 	_, err := operator.Apply(ctx, api.ApplyRequest{Configuration: seed.Configuration})
 	if refusal, refused := errors.AsType[*client.Error](err); refused && len(refusal.Details) > 0 {
 		return seed.Locate(refusal.Details)
@@ -52,32 +60,72 @@ func (d *Cluster) applySeed(ctx context.Context, operator *client.Client, seed *
 	if err != nil {
 		return err
 	}
+	return d.createSeedUsers(ctx, operator, seed, progress)
+}
+
+// adoptTokenClient gives the client of keystone dev token its secret, if the file is the dump of another test cluster.
+func (d *Cluster) adoptTokenClient(clients []api.ClientSpec) (err error) {
+	if i := slices.IndexFunc(clients, func(c api.ClientSpec) bool { return c.ClientID == tokenClient }); i >= 0 {
+		clients[i].ClientSecret, err = d.tokenClientSecret()
+	}
+	return err
+}
+
+// dropAddressSettings keeps the dump of a real cluster from sending the tests, and their secrets, to that cluster's address.
+func dropAddressSettings(settings map[string]*string, progress io.Writer) {
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		if slices.Contains([]string{PublicURLVariable, "JWT_ISSUER", "KEYSTONE_PASSKEY_DOMAIN"}, strings.ToUpper(name)) {
+			delete(settings, name)
+			fmt.Fprintf(progress, "the seed file's setting %s is ignored, because the test cluster has its own address\n", name)
+		}
+	}
+}
+
+// createSeedUsers remembers the passwords first, so that keystone dev token knows them even after an interrupted start.
+func (d *Cluster) createSeedUsers(ctx context.Context, operator *client.Client, seed *applyfile.File, progress io.Writer) error {
+	notCreated := func(i int, err error) error {
+		return seed.Locate([]api.FieldProblem{{Field: userEntry(i), Message: "was not created: " + err.Error()}})
+	}
+	if d.SeedPasswords == nil {
+		d.SeedPasswords = map[string]string{}
+	}
+	var missing []int
 	for i, user := range seed.Users {
 		_, err := operator.User(ctx, user.Username)
-		if err == nil {
+		switch {
+		case err == nil:
 			fmt.Fprintf(progress, "the user %q exists already, and stays unchanged\n", user.Username)
-		} else if client.CodeOf(err) == string(iam.NotFound) {
-			err = d.createSeedUser(ctx, operator, user)
+		case client.CodeOf(err) == string(iam.NotFound):
+			missing = append(missing, i)
+			d.SeedPasswords[iam.Fold(user.Username)] = d.seedPassword(user)
+		default:
+			return notCreated(i, err)
 		}
-		if err != nil {
-			return seed.Locate([]api.FieldProblem{{Field: userEntry(i), Message: "was not created: " + err.Error()}})
+	}
+	if err := d.save(); err != nil {
+		return err
+	}
+	for _, i := range missing {
+		user := seed.Users[i]
+		user.Password = d.seedPassword(user)
+		if _, err := operator.CreateUser(ctx, user); err != nil {
+			return notCreated(i, err)
 		}
 	}
 	return nil
 }
 
-// createSeedUser remembers the password first, so that keystone dev token knows it even after an interrupted start.
-func (d *Cluster) createSeedUser(ctx context.Context, operator *client.Client, user api.CreateUserRequest) error {
-	if !user.WithoutPassword {
-		user.Password = cmp.Or(user.Password, d.testPassword())
+func (d *Cluster) seedPassword(user api.CreateUserRequest) string {
+	if user.WithoutPassword {
+		return user.Password
 	}
-	if d.SeedPasswords == nil {
-		d.SeedPasswords = map[string]string{}
+	return cmp.Or(user.Password, d.testPassword())
+}
+
+// seedTimeout is the time that a seed file adds to the start, because each user's password is hashed.
+func seedTimeout(seed *applyfile.File) time.Duration {
+	if seed == nil {
+		return 0
 	}
-	d.SeedPasswords[iam.Fold(user.Username)] = user.Password
-	if err := d.save(); err != nil {
-		return err
-	}
-	_, err := operator.CreateUser(ctx, user)
-	return err
+	return time.Duration(len(seed.Users)) * time.Second
 }

@@ -162,11 +162,14 @@ func (d *Cluster) prepare(o devOptions) error {
 			d.Nodes = append(d.Nodes, devNode{Name: fmt.Sprintf("node-%d", i+1)})
 		}
 	}
-	if d.Port == 0 || o.portSet {
+	hasNewPort := d.Port == 0 || o.portSet
+	if hasNewPort {
 		d.Port = o.port
-		if d.Port == 0 { // --port auto
-			d.Port = d.pickPortRow()
-		}
+	}
+	if err := d.claimFront(); err != nil {
+		return err
+	}
+	if hasNewPort {
 		for i := range d.Nodes {
 			d.Nodes[i].Port = d.Port + 1 + i
 		}
@@ -175,9 +178,6 @@ func (d *Cluster) prepare(o devOptions) error {
 		d.Admin, d.Client, d.Demo = devAdmin{}, devClient{}, devDemo{}
 		d.PublicURL = d.publicURL()
 		d.SeedPasswords = nil
-	}
-	if d.front, err = d.listen(d.Port); err != nil {
-		return fmt.Errorf("port %d is in use: choose another one with --port, such as --port %d", d.Port, otherPort(d.Port))
 	}
 	if err := d.prepareSite(o, known); err != nil {
 		return err
@@ -253,12 +253,18 @@ func otherPort(port int) int {
 	return 8000
 }
 
+// The range from which keystone dev chooses ports by itself.
+const (
+	firstPickedPort = 20_000
+	pickedPorts     = 10_000
+)
+
 // pickPort finds a free port below those that systems give to outgoing connections, or one of these
 // could have it when the cluster is started again. None of the nodes runs yet, so that a port which
 // another of them is to have looks free.
 func (d *Cluster) pickPort() int {
 	for {
-		port := 20_000 + rand.IntN(10_000) //nolint:gosec // any port is as good as another
+		port := firstPickedPort + rand.IntN(pickedPorts) //nolint:gosec // any port is as good as another
 		ours := d.isClusterPort(port) || slices.ContainsFunc(d.allNodes(), func(n devNode) bool { return n.Port == port })
 		if !ours && freeForCluster(devNode{ClusterPort: port}.clusterAddress()) {
 			return port
@@ -296,6 +302,8 @@ func freeForCluster(address string) bool {
 
 // waitServing returns when every node is ready for traffic.
 func waitServing(ctx context.Context, d *Cluster) error {
+	ctx, cancel := context.WithTimeout(ctx, servingTimeout)
+	defer cancel()
 	return eachNode(ctx, d, d.allNodes(), func(ctx context.Context, c *client.Client) bool {
 		ready, _ := c.Ready(ctx)
 		return ready

@@ -42,6 +42,9 @@ type testToken struct {
 	audiences, scopes, roles, groups []string
 }
 
+// ownScopes leaves out the standard scopes, such as openid, which nobody has to create or be given.
+func (t testToken) ownScopes() []string { return iam.Without(t.scopes, iam.IdentityScopes) }
+
 func tokenCommand() *cobra.Command {
 	var t testToken
 	cmd := &cobra.Command{
@@ -97,11 +100,16 @@ func (d *Cluster) issueTestToken(ctx context.Context, t testToken) (string, erro
 	if _, err := operator.Health(ctx); err != nil {
 		return "", errors.New("the test cluster is not running: start it with \"keystone dev\"")
 	}
+	turn, err := d.awaitTokenTurn(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer turn.Close()
 	operator = operator.WithRetries()
 	if len(t.audiences) == 0 {
 		t.audiences = []string{guideAudience, d.publicURL()}
 	}
-	for _, name := range t.scopes {
+	for _, name := range t.ownScopes() {
 		if _, err := operator.CreateScope(ctx, api.CreateScopeRequest{Name: name}); unlessExists(err) != nil {
 			return "", fmt.Errorf("can't create the scope %s: %w", name, err)
 		}
@@ -129,6 +137,18 @@ func (d *Cluster) issueTestToken(ctx context.Context, t testToken) (string, erro
 		return "", err
 	}
 	return token.AccessToken, nil
+}
+
+// awaitTokenTurn lets one command run at a time. Parallel tests would otherwise overwrite each other's secret, scopes and roles.
+func (d *Cluster) awaitTokenTurn(ctx context.Context) (*os.File, error) {
+	for {
+		lock, err := node.Lock(filepath.Join(d.Path, tokenClient+".lock"))
+		_, isFileError := errors.AsType[*fs.PathError](err)
+		if err == nil || isFileError || ctx.Err() != nil {
+			return lock, err
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 func unlessExists(err error) error {
@@ -165,7 +185,7 @@ func (d *Cluster) prepareTokenClient(ctx context.Context, operator *client.Clien
 			return "", err
 		}
 	}
-	audiences, scopes := iam.Without(t.audiences, now.Audiences), iam.Without(t.scopes, now.Scopes)
+	audiences, scopes := iam.Without(t.audiences, now.Audiences), iam.Without(t.ownScopes(), now.Scopes)
 	if len(audiences)+len(scopes) > 0 {
 		_, err = operator.PatchClient(ctx, tokenClient, api.PatchClientRequest{
 			Audiences: api.To(slices.Concat(now.Audiences, audiences)), Scopes: api.To(slices.Concat(now.Scopes, scopes)),
@@ -194,8 +214,11 @@ func (d *Cluster) testUser(ctx context.Context, operator *client.Client, name st
 	if !strings.Contains(email, "@") {
 		email += "@example.org"
 	}
+	if iam.CheckEmail(email) != nil { // not every username makes an address
+		email = ""
+	}
 	_, err := operator.CreateUser(ctx, api.CreateUserRequest{
-		Username: name, Password: d.testPassword(), Email: email, IsVerified: true, ProfileChange: api.ProfileChange{Bio: new(mark)},
+		Username: name, Password: d.testPassword(), Email: email, IsVerified: email != "", ProfileChange: api.ProfileChange{Bio: new(mark)},
 	})
 	if unlessExists(err) != nil {
 		return api.User{}, err
@@ -213,14 +236,34 @@ func (d *Cluster) prepareTestUser(ctx context.Context, operator *client.Client, 
 	if err != nil {
 		return err
 	}
-	for _, scope := range t.scopes { // a role for each, so that other test users don't get it
-		role := "test-" + strings.NewReplacer(":", "-", "*", "all").Replace(scope)
-		if _, err := operator.CreateRole(ctx, api.RoleRequest{Name: role, Scopes: []string{scope}}); unlessExists(err) != nil {
+	for _, scope := range t.ownScopes() { // a role for each, so that other test users don't get it
+		role, err := roleForScope(ctx, operator, scope)
+		if err != nil {
 			return err
 		}
 		t.roles = append(t.roles, role)
 	}
 	return giveRolesAndGroups(ctx, operator, user, t)
+}
+
+// roleForScope returns a role that grants the scope. Its name has a hash if the scope's own name is not valid for a role, as with
+// api://orders/read, or leads to the role of another scope.
+func roleForScope(ctx context.Context, operator *client.Client, scope string) (string, error) {
+	readable := "test-" + strings.NewReplacer(":", "-", "*", "all").Replace(scope)
+	hashed := fmt.Sprintf("test-%.8x", sha256.Sum256([]byte(scope)))
+	for _, name := range []string{readable, hashed} {
+		if iam.CheckRoleName(name) != nil {
+			continue
+		}
+		if _, err := operator.CreateRole(ctx, api.RoleRequest{Name: name, Scopes: []string{scope}}); unlessExists(err) != nil {
+			return "", err
+		}
+		role, err := operator.Role(ctx, name)
+		if err != nil || slices.Contains(role.Scopes, scope) {
+			return role.Name, err
+		}
+	}
+	return "", fmt.Errorf("the role %s has lost the scope %s: delete the role, and try again", hashed, scope)
 }
 
 func giveRolesAndGroups(ctx context.Context, operator *client.Client, user api.User, t testToken) error {

@@ -61,14 +61,15 @@ class DevServer:
             self.data = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="keystone-")))
             log = cleanup.enter_context(tempfile.TemporaryFile())
             command = [self._program, "dev", "--json", "--nodes=1", "--port=auto", "--no-demo", "--no-rate-limit"]
-            command.append(f"--data={self.data}")
+            # The pipe ends the node even if this process is killed.
+            command += ["--stop-with-stdin", f"--data={self.data}"]
             if seed:
                 command.append(f"--seed={os.path.abspath(seed)}")
             process = subprocess.Popen(
-                command, cwd=self.data, env=self._env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log
+                command, cwd=self.data, env=self._env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log
             )
             cleanup.callback(_stop, process)
-            line = process.stdout.readline() if process.stdout else b""  # "keystone dev" gives up after a minute.
+            line = process.stdout.readline() if process.stdout else b""  # "keystone dev" has its own timeout.
             if not line:
                 log.seek(0)
                 raise DevServerError(f"Keystone did not start:\n{log.read().decode(errors='replace')}")
