@@ -16,8 +16,8 @@ type AppCertificate struct {
 	Serial    string    `json:"serial"`     // The serial number of the latest renewal, in hexadecimal.
 	ExpiresAt time.Time `json:"expires_at"` // When the latest renewal expires.
 	IssuedBy  string    `json:"issued_by"`  // Who issued it, named as in the audit log.
-	// One of "valid", "expiring" (within 30 days), "expired", "retired" and "root_replaced". Clients accept a retired certificate until it
-	// expires.
+	// One of "valid", "expiring" (within 30 days), "expired", "retired", "root_replaced" and "issuer_locked_down". Clients accept a
+	// retired certificate until it expires.
 	State string `json:"state"`
 }
 

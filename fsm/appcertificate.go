@@ -71,11 +71,25 @@ func (c *PutAppCertificate) apply(tx *store.Tx, m Meta) (any, error) {
 
 func renewAppCertificate(tx *store.Tx, m Meta, next iam.AppCertificate) error {
 	old, _ := tx.AppCertificate(next.ID)
-	if old.Retired || old.SignedWith != next.SignedWith || !slices.Equal(old.Names, next.Names) {
+	if old.Retired || old.IssuerLockedDown || old.SignedWith != next.SignedWith || !slices.Equal(old.Names, next.Names) {
 		return iam.Errorf(iam.Conflict, "The certificate was just retired or replaced, so it can't be renewed.")
 	}
 	saveAppCertificate(tx, m, "app_certificate.renewed", next)
 	return nil
+}
+
+// endRenewalsOfIssuer keeps whoever stole an administrator's account from renewing the certificates that they issued with it.
+func endRenewalsOfIssuer(tx *store.Tx, issuer iam.ID) {
+	actor := issuer.String()
+	if client, isClient := tx.Client(issuer); isClient {
+		actor = iam.ClientActor(client.ClientID)
+	}
+	for _, c := range tx.AppCertificates() {
+		if c.IssuedBy == actor && !c.IssuerLockedDown {
+			c.IssuerLockedDown = true
+			tx.PutAppCertificate(c)
+		}
+	}
 }
 
 func saveAppCertificate(tx *store.Tx, m Meta, event string, c iam.AppCertificate) {

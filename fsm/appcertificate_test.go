@@ -142,3 +142,24 @@ func TestWhoeverHasANameFirstKeepsIt(t *testing.T) {
 		})
 	}
 }
+
+func TestLockDownOfTheIssuerEndsRenewals(t *testing.T) {
+	for issuer, lockDown := range map[string]Command{
+		id('u', 1).String():    &LockDownUser{ID: id('u', 1)},
+		iam.ClientActor("app"): &LockDownClient{ID: id('c', 1)},
+	} {
+		m := peopled(t)
+		m.do(authorityForApps())
+		stolen, other := appCertificate(1, m.now, appNames[0]), appCertificate(2, m.now, appNames[1])
+		stolen.Certificate.IssuedBy = issuer
+		for _, c := range []*PutAppCertificate{stolen, other} {
+			m.do(c)
+			c.Renews = true
+			m.do(c)
+		}
+		m.do(lockDown)
+		m.refuse(stolen, iam.Conflict)
+		m.do(other)
+		m.do(appCertificate(3, m.now, appNames[0]))
+	}
+}

@@ -217,6 +217,7 @@ func endMadeCredentials(tx *store.Tx, m Meta, maker iam.ID, begun int) {
 		}
 		forgetMaker(tx, m, made)
 	}
+	endRenewalsOfIssuer(tx, maker)
 	marks := tx.RuleMarks(maker) // ends at once the links that are left, and those from before command version 5
 	marks.SetupLinks = m.Index
 	tx.PutRuleMarks(marks)

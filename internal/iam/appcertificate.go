@@ -21,6 +21,8 @@ type AppCertificate struct {
 	IssuedBy    string   `cbor:"7,keyasint,omitempty"` // as in AuditEntry.Actor
 	// Retired ends renewals and notices. Nothing revokes the certificate, so the row still keeps Keystone from taking its names.
 	Retired bool `cbor:"8,keyasint,omitempty"`
+	// IssuerLockedDown ends renewals, because a thief may have the key. Unlike Retired, it asks for attention.
+	IssuerLockedDown bool `cbor:"9,keyasint,omitempty"`
 }
 
 // IsAccepted tells whether clients that trust the authority accept the certificate.

@@ -132,7 +132,9 @@ func (s *Service) Renew(ctx context.Context, o fsm.Origin, r api.AppCertificateR
 
 // renewable leaves out the certificates of a replaced authority, which its thief may have issued.
 func (a *opened) renewable(r *store.Reader) []iam.AppCertificate {
-	return slices.DeleteFunc(r.AppCertificates(), func(c iam.AppCertificate) bool { return c.Retired || c.SignedWith != a.row.KeyID })
+	return slices.DeleteFunc(r.AppCertificates(), func(c iam.AppCertificate) bool {
+		return c.Retired || c.IssuerLockedDown || c.SignedWith != a.row.KeyID
+	})
 }
 
 // leafWithKey returns the row's certificate if it has the key of the request, and otherwise nil.
@@ -237,6 +239,8 @@ func (s *Service) describe(authority iam.Authority, c iam.AppCertificate) api.Ap
 		shown.State = "retired"
 	case c.SignedWith != authority.KeyID:
 		shown.State = "root_replaced"
+	case c.IssuerLockedDown:
+		shown.State = "issuer_locked_down"
 	case c.ExpiresAt <= now:
 		shown.State = "expired"
 	case c.ExpiresAt <= now.Add(appNotice):

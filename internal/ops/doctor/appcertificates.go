@@ -9,6 +9,7 @@ import (
 const (
 	appCertificatesEnding   code = "app_certificates_expiring"
 	appCertificatesOrphaned code = "app_certificates_of_replaced_root"
+	appCertificatesSuspect  code = "app_certificates_of_locked_down_issuer"
 	appNamesContested       code = "app_certificate_has_reserved_name"
 
 	pageAppCertificates = "run/application-certificates.html"
@@ -22,6 +23,10 @@ var (
 	appCertificatesOrphanedText = text{
 		appCertificatesOrphaned, warning, "%d {certificate of an application comes|certificates of applications come} from a root that was replaced.",
 		"Devices with the new root refuse these applications. Issue each certificate again, or retire it.", "keystone authority list", pageAppCertificates + "#if-a-key-is-stolen",
+	}
+	appCertificatesSuspectText = text{
+		appCertificatesSuspect, critical, "%d {certificate of an application was|certificates of applications were} issued by an account that was then locked down.",
+		"Renewals have stopped. Issue each certificate again with --replace. If a thief may have a key, replace the authority.", "keystone authority list", pageAppCertificates + "#if-a-key-is-stolen",
 	}
 	appNamesContestedText = text{
 		appNamesContested, critical, "Applications have certificates for %d {name that now belongs|names that now belong} to Keystone.",
@@ -40,12 +45,15 @@ func (e *examination) appCertificateExpiries(r *store.Reader) (all []expiry) {
 
 func (e *examination) checkAppCertificates(r *store.Reader) {
 	authority, _ := r.HTTPSAuthority()
-	var orphaned []string
+	var orphaned, suspect []string
 	for _, c := range r.AppCertificates() {
 		if !c.Retired && c.SignedWith != authority.KeyID {
 			orphaned = append(orphaned, c.Names[0])
+		} else if !c.Retired && c.IssuerLockedDown {
+			suspect = append(suspect, c.Names[0])
 		}
 	}
+	e.reportEach(appCertificatesSuspect, iam.ScopeReadClients, suspect)
 	e.reportEach(appCertificatesOrphaned, iam.ScopeReadClients, orphaned)
 	e.reportEach(appNamesContested, iam.ScopeReadClients, access.ContestedNames(r, iam.TimeOf(e.now)))
 }

@@ -99,7 +99,7 @@ var criticalTexts = []text{
 	{nodeDown, critical, "Nodes that do not answer: %d.", "Start them, or remove them from the cluster.", showStatus, "run/recover.html"},
 	{nodeTrouble, critical, "Nodes that cannot work normally: %d.", "Check the disks, clocks and firewalls of these nodes. The cluster status shows the cause.", showStatus, pageTrouble},
 	{certificateExpired, critical, "The TLS certificate expired on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
-	httpsNameMissingText, appNamesContestedText,
+	httpsNameMissingText, appNamesContestedText, appCertificatesSuspectText,
 	hashingFailsText,
 	importAtBrakeText,
 	{certificateMissing, critical, "The certificate authority has not issued a TLS certificate yet.", "Check the log to see why the certificate request fails.", "", pageTLS},

@@ -13,7 +13,7 @@ type Certificate = Schemas["AppCertificate"];
 
 const savePEM = (text: string, name: string) => saveAs(new Blob([text], { type: "application/x-pem-file" }), name);
 
-const states: Record<string, string> = { valid: "Valid", expiring: "Expires soon", expired: "Expired", retired: "Retired", root_replaced: "Root was replaced" };
+const states: Record<string, string> = { valid: "Valid", expiring: "Expires soon", expired: "Expired", retired: "Retired", root_replaced: "Root was replaced", issuer_locked_down: "Issuer was locked down" };
 
 const addDomain: Action = {
 	label: "Add a domain",
