@@ -54,11 +54,12 @@ fi
 install -D -m 755 deploy/debian/postinst "$root/DEBIAN/postinst"
 install -m 755 deploy/debian/preinst deploy/debian/prerm "$root/DEBIAN"
 install -D -m 755 deploy/debian/motd "$root/etc/update-motd.d/60-keystone"
-echo /etc/update-motd.d/60-keystone > "$root/DEBIAN/conffiles"
+install -D -m 644 deploy/debian/preferences "$root/etc/apt/preferences.d/keystone-auth"
+printf '%s\n' /etc/apt/preferences.d/keystone-auth /etc/update-motd.d/60-keystone > "$root/DEBIAN/conffiles"
 # Debian wants a digit first, and sorts 1.0.0~rc1 before 1.0.0.
 deb=$(echo "$version" | sed -E 's/^v//; s/-/~/g; s/^([^0-9])/0~\1/')
 # Debian's package keystone is OpenStack's, and up to 0.5.0 ours had the same name. This package replaces every file of 0.5.0, so dpkg
-# forgets that package without running its prerm, which would disable the service.
+# forgets that package without running its prerm, which would disable the service. Where dpkg keeps it, the pin and postinst make it harmless.
 cat > "$root/DEBIAN/control" <<CONTROL
 Package: keystone-auth
 Version: $deb

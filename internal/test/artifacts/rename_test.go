@@ -55,6 +55,12 @@ func TestPackageTakesOverFromItsOldName(t *testing.T) {
 			dpkg --install old/*.deb
 			systemctl enable keystone
 			dpkg --install new.deb`,
+		"deb on a minimal system": `echo 'path-exclude=/usr/share/doc/*' >/etc/dpkg/dpkg.cfg.d/minimal
+			dpkg --install old/*.deb` + useOldPackage + `
+			dpkg --install new.deb
+			apt-get --simulate dist-upgrade >plan
+			if grep -E '^(Inst|Remv) keystone' plan; then exit 1; fi
+			dpkg --purge keystone`,
 		"rpm": `rpm --install --nodeps old/*.rpm` + useOldPackage + `
 			rpm --upgrade --nodeps new.rpm
 			test "$(rpm --query --all --queryformat '%{NAME}' 'keystone*')" = keystone-auth`,

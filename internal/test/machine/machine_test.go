@@ -35,6 +35,7 @@ func TestMachine(t *testing.T) {
 	g := newGuest(t, packages(t))
 	g.boot(time.Now())
 	// An emulated processor needs cheap hashes and longer leases, and keepalived's checks would use all of it.
+	// path-exclude makes it a minimal system, on which dpkg keeps the old package after the upgrade.
 	g.run(`
 		tar -xf /dev/vdb && touch ca.crt
 		printf '[Unit]\nBefore=network-online.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh /etc/network.sh\n' > /etc/systemd/system/eth0.service
@@ -45,6 +46,7 @@ func TestMachine(t *testing.T) {
 		printf '[Service]\nEnvironment=KEYSTONE_ARGON2_MEMORY_KIB=1024 KEYSTONE_ARGON2_PASSES=1 KEYSTONE_HASH_NICENESS=0 KEYSTONE_LEASE=3s\n' > /etc/systemd/system/keystone.service.d/slow.conf`)
 	unpackBundle(g)
 	upgrade(g)
+	restoreFromKit(g)
 	loseNetworkAndVolume(g)
 	installAfresh(g)
 
@@ -123,6 +125,19 @@ func upgrade(g *guest) {
 		dpkg --purge keystone && systemctl is-enabled keystone && test -s /etc/keystone/cluster-secret
 		test /proc/$(systemctl show -P MainPID keystone)/exe -ef /usr/bin/keystone && never_restarted
 		! systemctl is-active keystone-address`)
+}
+
+// restoreFromKit loses everything but the stick, and ends with the commands of the page for troubleshooting.
+func restoreFromKit(g *guest) {
+	g.run(`
+		mkdir stick && echo $password > phrase && keystone recovery-kit create stick/ship.kit --passphrase-file phrase
+		keystone backup copy stick --leaves-machine
+		systemctl stop keystone && rm -r /etc/keystone/* /var/lib/keystone/*
+		/etc/update-motd.d/60-keystone | grep 'does not answer'
+		keystone restore stick/*.ksb --kit stick/ship.kit --passphrase-file phrase
+		systemctl start keystone && sign_in $local ada && never_restarted
+		keystone doctor && keystone health && keystone cluster status && keystone config check
+		keystone support-bundle support.zip && busybox unzip -p support.zip machine/log.jsonl | grep -c serving`)
 }
 
 func loseNetworkAndVolume(g *guest) {
