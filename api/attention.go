@@ -11,7 +11,7 @@ const (
 
 // Attention is the answer to whether somebody must look after the cluster.
 type Attention struct {
-	// `ok` if no node has a serious finding, otherwise `attention`. `unknown` means that the answering node has not finished its checks.
+	// `ok` if no node has a serious finding, otherwise `attention`. `unknown` means that a running node has not finished its checks.
 	Status string `json:"status"`
 	// The serious findings of all nodes that answer, the critical ones first. Absent if there are none, or if the caller may not see them.
 	Alerts []Alert `json:"alerts,omitempty"`

@@ -21,6 +21,8 @@ const (
 	clockLayout = "2006-01-02 15:04:05 MST"
 	// A larger correction may be a typing error, a wrong time zone, or an old line from the shell's history.
 	largestUnconfirmedShift = 2 * time.Minute
+	// Nodes refuse requests while their clocks are further behind the last change.
+	largestUnconfirmedStepBack = 4 * time.Second
 )
 
 func clusterSetTimeCommand() *cobra.Command {
@@ -31,8 +33,8 @@ func clusterSetTimeCommand() *cobra.Command {
 while the nodes refuse requests because of their clocks, and you can repeat it.
 
 The time is in this machine's time zone, unless you add Z for UTC, or an offset such as +02:00. A change of more than two
-minutes needs a confirmation. After a correction backward, the nodes can refuse requests for up to twice as long as the
-correction.`,
+minutes forward or four seconds backward needs a confirmation. After a correction backward, the nodes can refuse requests
+for up to twice as long as the correction.`,
 		Example: `  keystone cluster set-time "2027-03-01 14:30:00"
   keystone cluster set-time 2027-03-01T14:30:00+02:00 --yes`,
 		Args: cobra.RangeArgs(1, 2),
@@ -45,7 +47,7 @@ correction.`,
 		if err != nil {
 			return err
 		}
-		if to.Sub(entered).Abs() > largestUnconfirmedShift {
+		if to.Sub(entered) > largestUnconfirmedShift || entered.Sub(to) > largestUnconfirmedStepBack {
 			question := fmt.Sprintf("the clocks will be set from %s to %s", entered.In(to.Location()).Format(clockLayout), to.Format(clockLayout))
 			if to.Before(entered) {
 				question += ", and nobody can sign in until they have reached the time of the last change again"

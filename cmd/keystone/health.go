@@ -3,12 +3,15 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
@@ -89,17 +92,37 @@ func healthyAtPort(ctx context.Context, port uint16, live bool) bool {
 	if live {
 		path = "/health/live"
 	}
-	transport := &http.Transport{
-		DisableKeepAlives: true,
-		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // nothing secret is sent, and only over loopback
+	return healthStatusAt(ctx, fmt.Sprintf("127.0.0.1:%d", port), path, 2*time.Second) != ""
+}
+
+// isNodeAt tells a running node from a device whose web server answers every path.
+func isNodeAt(ctx context.Context, address string) bool {
+	return healthStatusAt(ctx, address, "/health/live", probeTimeout) == "alive"
+}
+
+// healthStatusAt asks with and without TLS. It returns the field "status" of a successful answer, or "".
+func healthStatusAt(ctx context.Context, address, path string, timeout time.Duration) string {
+	web := http.Client{
+		Timeout:       timeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		Transport: &http.Transport{
+			DisableKeepAlives: true,
+			TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // nothing secret is sent
+		},
 	}
-	web := http.Client{Transport: transport, Timeout: 2 * time.Second}
 	for _, scheme := range []string{"https", "http"} {
-		request, _ := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("%s://127.0.0.1:%d%s", scheme, port, path), nil) // the URL is valid
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+address+path, nil)
+		if err != nil {
+			return ""
+		}
 		if answer, err := web.Do(request); err == nil {
+			var body api.Live
+			if answer.StatusCode == http.StatusOK {
+				_ = json.NewDecoder(io.LimitReader(answer.Body, 1<<16)).Decode(&body) // any other answer has no status
+			}
 			_ = answer.Body.Close()
-			return answer.StatusCode == http.StatusOK
+			return body.Status
 		}
 	}
-	return false
+	return ""
 }

@@ -30,7 +30,7 @@ func printLoginNotice(cmd *cobra.Command) {
 	case err != nil:
 		fmt.Fprintln(out, `Keystone does not answer on this machine. To see why, run "keystone health" and "systemctl status keystone" as root.`)
 	case answer.Status == api.AttentionUnknown:
-		fmt.Fprintln(out, `Keystone has not finished checking itself. Run "keystone doctor" as root.`)
+		fmt.Fprintln(out, `Keystone has not finished checking itself. If this lasts, run "keystone doctor" as root on each node.`)
 	case answer.Status == api.AttentionNeeded:
 		fmt.Fprintln(out, "Keystone needs attention:")
 		for _, alert := range answer.Alerts {

@@ -93,7 +93,7 @@ func (s *firstSteps) composeKeepalived() error {
 	if err := s.refuseNodeAddress(); err != nil {
 		return err
 	}
-	program, err := os.Executable()
+	program, err := machine.CheckProgram(s.config)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -58,27 +59,40 @@ func (s *firstSteps) checkListensEverywhere() error {
 		"If the node has no TLS yet, also set keystone_tls to auto. Then restart the node, and run this command again", s.http, s.config)
 }
 
-// refuseForeignAddress protects a router or a printer.
+// refuseForeignAddress protects a router or a printer. If not all members can be asked, any node at the address counts as one of them.
 func (s *firstSteps) refuseForeignAddress(ctx context.Context) error {
-	if !s.clusterMayHoldAddress(ctx) && s.shared.Answers(ctx, portOf(s.http)) {
-		return cli.BadValue("shared-address", "must be an unused address, but another machine answers at %s", s.shared.Prefix.Addr())
+	const taken = "must be an unused address, but another machine answers at %s"
+	address := s.shared.Prefix.Addr()
+	port := portOf(s.http)
+	switch shared, allAsked := s.membersShareAddress(ctx); {
+	case shared || !s.shared.Answers(ctx, port):
+		return nil
+	case allAsked:
+		return cli.BadValue("shared-address", taken, address)
+	case isNodeAt(ctx, net.JoinHostPort(address.String(), port)):
+		return nil
 	}
-	return nil
+	return cli.BadValue("shared-address", taken+". If that machine belongs to this cluster, first start its node or stop its keepalived", address)
 }
 
-// clusterMayHoldAddress is false only if all members say that this is not their shared address.
-func (s *firstSteps) clusterMayHoldAddress(ctx context.Context) bool {
+// membersShareAddress tells whether a member already has this as its shared address, and whether all members could be asked.
+func (s *firstSteps) membersShareAddress(ctx context.Context) (shared, allAsked bool) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	c, err := client.New("unix:" + node.Socket(s.data))
 	if err != nil {
-		return true
+		return false, false
 	}
 	defer c.Close()
 	status, err := c.Cluster(ctx)
-	return err != nil || status.Mixed || len(status.Nodes) == 0 || slices.ContainsFunc(status.Nodes, func(n api.Node) bool {
-		return n.State != "alive" || (n.SharedAddress != nil && n.SharedAddress.Address == s.shared.Prefix.Addr().String())
+	if err != nil || len(status.Nodes) == 0 {
+		return false, false
+	}
+	shared = slices.ContainsFunc(status.Nodes, func(n api.Node) bool {
+		return n.SharedAddress != nil && n.SharedAddress.Address == s.shared.Prefix.Addr().String()
 	})
+	someDown := slices.ContainsFunc(status.Nodes, func(n api.Node) bool { return n.State != "alive" })
+	return shared, !someDown && !status.Mixed
 }
 
 // addSharedAddress writes keepalived's configuration beside that of a node, which may be running.

@@ -2,6 +2,8 @@ package main
 
 import (
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -19,18 +21,18 @@ func TestSharedAddressForConfiguredNode(t *testing.T) {
 	}
 	add := func(address string) error {
 		s := firstSteps{config: file, sharedText: address, links: func() ([]machine.Link, error) {
-			return []machine.Link{{Name: "eth7", Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.7/24")}}}, nil
+			return []machine.Link{{Name: "eth7", Addresses: []netip.Prefix{netip.MustParsePrefix("198.51.100.7/24")}}}, nil
 		}}
 		return s.addSharedAddress(t.Context(), io.Discard)
 	}
-	if err := add("192.0.2.10"); err != nil {
+	if err := add("198.51.100.10"); err != nil {
 		t.Fatal(err)
 	}
-	if add("192.0.2.11") == nil {
+	if add("198.51.100.11") == nil {
 		t.Error("a second address was accepted")
 	}
 	written, err := os.ReadFile(machine.KeepalivedFile(file))
-	for _, want := range []string{"192.0.2.10/24", "interface eth7", "--data '/srv/node'"} {
+	for _, want := range []string{"198.51.100.10/24", "interface eth7", "--data '/srv/node'"} {
 		if !strings.Contains(string(written), want) {
 			t.Errorf("keepalived.conf lacks %q: %v", want, err)
 		}
@@ -38,5 +40,15 @@ func TestSharedAddressForConfiguredNode(t *testing.T) {
 	files, _ := os.ReadDir(filepath.Dir(file))
 	if kept, _ := os.ReadFile(file); string(kept) != yaml || len(files) != 2 {
 		t.Errorf("more than keepalived.conf was written: %v", files)
+	}
+}
+
+func TestDeviceIsNotTakenForANode(t *testing.T) {
+	for page, want := range map[string]bool{`{"status":"alive"}`: true, `{"status":"ok"}`: false, "<h1>Printer</h1>": false} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, page) }))
+		t.Cleanup(server.Close)
+		if got := isNodeAt(t.Context(), server.Listener.Addr().String()); got != want {
+			t.Errorf("%s counts as a node: %t", page, got)
+		}
 	}
 }

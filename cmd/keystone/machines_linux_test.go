@@ -33,7 +33,7 @@ func correctTheTime(r *rack) {
 	a := r.machines[0]
 	a.awaitOutput("doctor", "keystone cluster set-time")
 	for i, shift := range []time.Duration{0, time.Minute} {
-		r.machines[i].run("cluster set-time " + time.Now().Add(shift).Format(time.RFC3339Nano))
+		r.machines[i].run("cluster set-time --yes " + time.Now().Add(shift).Format(time.RFC3339Nano))
 		r.awaitClocks(shift)
 	}
 	r.awaitSignIn()
@@ -76,8 +76,10 @@ func moveToAnotherNetwork(r *rack) {
 		m.ip("address flush " + m.link)
 		m.ip("address add " + r.network.Address(2, m.number) + "/24 dev " + m.link)
 		m.refuses(line, "--shared-address must be in a network of this machine")
+		m.refuses(line+" --shared-address "+r.network.Address(2, visitor), "another machine answers")
 		m.run(line + " --shared-address " + r.shared)
 		m.startServices()
+		r.awaitStatus(http.MethodGet, "/health/live", "", http.StatusOK)
 	}
 	r.awaitSignIn()
 	a := r.machines[0]

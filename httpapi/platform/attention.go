@@ -54,7 +54,7 @@ func (a *API) attention(x *engine.Exchange) error {
 	case api.AttentionNeeded:
 		x.Encode(attentionNeeded{answer, x.Fail(iam.Unavailable(time.Minute, attentionAdvice))})
 	default:
-		x.Encode(attentionNeeded{answer, x.Fail(iam.Unavailable(time.Second, "This node has not finished its checks. If this lasts, read its log."))})
+		x.Encode(attentionNeeded{answer, x.Fail(iam.Unavailable(time.Second, "A node has not finished its checks. If this lasts, run \"keystone doctor\" on each node."))})
 	}
 	return nil
 }

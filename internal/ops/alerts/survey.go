@@ -79,6 +79,17 @@ func (s *survey) indexOf(key iam.AlertKey) int {
 	return slices.IndexFunc(s.alerts, func(a api.Alert) bool { return keyOf(a) == key })
 }
 
+// missesReport tells whether a member has sent no findings, although it is not down and its release could send them.
+func (s *survey) missesReport() bool {
+	for _, name := range s.silent {
+		explains := func(a api.Alert) bool { return a.Node == name || a.Code == doctor.CodeMixedVersions }
+		if !slices.ContainsFunc(s.own.Alerts, explains) {
+			return true
+		}
+	}
+	return false
+}
+
 // showsGone tells whether the cause of an open alert is known to be absent. A fault does not end because the node that had it is silent.
 func (s *survey) showsGone(open iam.Alert) bool {
 	witnessed := slices.ContainsFunc(open.ReportedBy, func(name string) bool { return !slices.Contains(s.silent, name) })

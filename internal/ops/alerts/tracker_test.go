@@ -101,3 +101,23 @@ func TestOnlyARecentResultSaysAllIsWell(t *testing.T) {
 		}
 	}
 }
+
+func TestAllIsWellOnlyIfEveryRunningNodeHasReported(t *testing.T) {
+	w := New(Config{Now: iam.Now, Every: Every})
+	mixed := api.Finding{Code: "mixed_versions", Severity: api.SeverityWarning}
+	for name, c := range map[string]struct {
+		reports []Report
+		want    string
+	}{
+		"all have reported":     {[]Report{found("a"), found("b"), found("c")}, api.AttentionNotNeeded},
+		"checks are stuck on c": {[]Report{found("a"), found("b")}, api.AttentionUnknown},
+		"c is known to be down": {[]Report{found("a", down("c")), found("b")}, api.AttentionNotNeeded},
+		"b is stuck as well":    {[]Report{found("a", down("c"))}, api.AttentionUnknown},
+		"the others are older":  {[]Report{found("a", mixed)}, api.AttentionNotNeeded},
+	} {
+		w.latest.Store(newSurvey(c.reports[0], c.reports[1:], []string{"a", "b", "c"}, "node_down,mixed_versions"))
+		if got := w.Attention(t.Context()).Status; got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}

@@ -167,6 +167,8 @@ func (w *Watch) Attention(ctx context.Context) api.Attention {
 	case len(s.alerts) > 0:
 		out.Status = api.AttentionNeeded
 		out.Alerts = s.alerts
+	case w.config.Every > 0 && s.missesReport(): // without regular examinations, no report is expected
+		out.Status = api.AttentionUnknown
 	}
 	return out
 }

@@ -107,6 +107,10 @@ func TestEachFinding(t *testing.T) {
 		{"import_at_brake hr", func(p *patient) { p.tx.PutImport(iam.Import{Source: "hr", AtBrake: []iam.ID{p.admin.ID}}) }},
 		{"state_differs b", func(p *patient) { p.cluster.Nodes[1].Agrees = new(false) }},
 		{"node_down c", func(p *patient) { p.cluster.Nodes[2].State = "dead" }},
+		{"local_time_missing c", func(p *patient) {
+			p.cluster.Nodes[0].LocalTime = &api.LocalTime{Agreed: true}
+			p.cluster.Nodes[1].LocalTime = &api.LocalTime{Agreed: true}
+		}},
 		{"node_trouble a", func(p *patient) { p.cluster.Nodes[0].Trouble = "the clock jumps" }},
 		{"disk_low a", func(p *patient) { p.cluster.Nodes[0].DiskFree = 5e8 }},
 		{"compaction_overdue a", func(p *patient) { p.cluster.Nodes[0].Compaction = &api.Compaction{Overdue: true} }},

@@ -16,6 +16,7 @@ const (
 	failoverOutdated  code = "failover_outdated"
 	publicURLFails    code = "public_url_unreachable"
 	localTimeBroken   code = "local_time_broken"
+	localTimeMissing  code = "local_time_missing"
 
 	pageSharedAddress = "reference/addresses.html#the-shared-address"
 	showAddressLog    = "journalctl -u keystone-address"
@@ -35,7 +36,7 @@ var criticalOnMachines = []text{
 var warningsOnMachines = []text{
 	{
 		failoverBroken, warning, "The shared address may not survive the failure of a machine. %s",
-		"Install keepalived on that machine if it is missing, and set the shared address up again there.",
+		"Check that the machine has its network cable and keepalived, and set the shared address up again there.",
 		"keystone cluster renumber --shared-address ADDRESS", pageSharedAddress,
 	},
 	{
@@ -51,6 +52,11 @@ var warningsOnMachines = []text{
 	{
 		localTimeBroken, warning, "A machine does not follow the cluster's time, so its node will refuse requests once its clock has drifted. %s",
 		"Set chrony up again on that machine.", "keystone init --time local", pageTimeSync,
+	},
+	{
+		localTimeMissing, warning, "Local time is not set up on %d of the machines. Keystone can't correct a wrong clock there, and keystone cluster set-time does not work.",
+		"Run this command on each of those machines. If you have a time server, run keystone init --time system on the other machines instead.",
+		"keystone init --time local", pageTimeSync,
 	},
 }
 
@@ -99,9 +105,14 @@ func (e *examination) checkSharedAddress(cluster api.Cluster) {
 }
 
 // checkLocalTime runs after checkClockOffsets, whose advice it corrects.
-func (e *examination) checkLocalTime(nodes []api.Node) {
-	var problems []string
+func (e *examination) checkLocalTime(cluster api.Cluster) {
+	nodes := cluster.Nodes
+	inUse := slices.ContainsFunc(nodes, func(n api.Node) bool { return n.LocalTime != nil })
+	var problems, missing []string
 	for _, n := range nodes {
+		if inUse && n.LocalTime == nil && n.State == "alive" && !cluster.Mixed {
+			missing = append(missing, n.Name)
+		}
 		if n.LocalTime != nil && n.LocalTime.Problem != "" {
 			problems = append(problems, onNode(n, n.LocalTime.Problem))
 		}
@@ -109,6 +120,7 @@ func (e *examination) checkLocalTime(nodes []api.Node) {
 	if len(problems) > 0 {
 		e.report(localTimeBroken, strings.Join(problems, " "))
 	}
+	e.reportEach(localTimeMissing, iam.ScopeReadCluster, missing)
 	undecided := slices.ContainsFunc(nodes, func(n api.Node) bool { return n.LocalTime != nil && !n.LocalTime.Agreed })
 	if f, found := e.found[clockWrong]; found && undecided {
 		f.Command = `keystone cluster set-time "YYYY-MM-DD HH:MM:SS"`

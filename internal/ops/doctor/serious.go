@@ -6,10 +6,11 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// The codes of the findings that say which nodes can reach each other.
+// The codes of the findings that say which nodes can reach and understand each other.
 const (
-	CodeNoLeader = string(noLeader)
-	CodeNodeDown = string(nodeDown)
+	CodeNoLeader      = string(noLeader)
+	CodeMixedVersions = string(mixedVersions)
+	CodeNodeDown      = string(nodeDown)
 )
 
 // advisory are the findings that alarm nobody. A new finding is serious unless it is listed here.

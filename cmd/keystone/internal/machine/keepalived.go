@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"time"
 	"unicode"
+
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 )
 
 // SharedAddress is an IP address that keepalived keeps on one machine whose node is ready.
@@ -77,7 +79,8 @@ func (s SharedAddress) CheckNotAmong(nodes []string) error {
 
 // Answers tells whether a machine accepts or refuses connections to a port of the address.
 func (s SharedAddress) Answers(ctx context.Context, port string) bool {
-	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(s.Prefix.Addr().String(), port))
+	dialer := net.Dialer{Timeout: time.Second, LocalAddr: &net.TCPAddr{IP: s.Own.AsSlice()}} // only from the address's own network
+	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(s.Prefix.Addr().String(), port))
 	if err == nil {
 		_ = conn.Close()
 	}
@@ -146,6 +149,16 @@ type HealthCheck struct {
 	Port          string // of the API
 }
 
+// CheckProgram returns the program for a HealthCheck. The packaged service gets the installed one, because the running program may
+// be a copy on a stick, or in a home folder that keepalived's sandbox hides.
+func CheckProgram(nodeConfig string) (string, error) {
+	const installed = "/usr/bin/keystone"
+	if nodeConfig == config.PackagedFile && exists(installed) {
+		return installed, nil
+	}
+	return os.Executable()
+}
+
 // KeepalivedConfig returns the configuration that runs the check as the present user. It keeps a virtual_router_id that somebody has
 // chosen in the node's present KeepalivedFile.
 func (s SharedAddress) KeepalivedConfig(check HealthCheck, nodeConfig string) (string, error) {
@@ -184,6 +197,7 @@ func routerIDFor(shared netip.Prefix) string {
 var (
 	virtualAddress = regexp.MustCompile(`(?m)^\s*virtual_ipaddress\s*\{\s*([0-9A-Fa-f.:/]+)`)
 	interfaceName  = regexp.MustCompile(`(?m)^\s*interface\s+(\S+)`)
+	checkProgram   = regexp.MustCompile(`(?m)^\s*script\s+"'(/[^']+)'`)
 	routerID       = regexp.MustCompile(`(?m)^\s*virtual_router_id\s+(\d+)`)
 )
 

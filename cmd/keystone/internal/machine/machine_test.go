@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/test/need"
@@ -98,12 +99,33 @@ func TestRewriteKeepsOnlyAChosenRouterID(t *testing.T) {
 			t.Errorf("before: %+v", status)
 		}
 		os.WriteFile(KeepalivedFile(nodeConfig), []byte(old), 0o600)
-		text, err := s.KeepalivedConfig(HealthCheck{"/usr/bin/keystone", "/data", "443"}, nodeConfig)
+		text, err := s.KeepalivedConfig(HealthCheck{"/bin/sh", "/data", "443"}, nodeConfig)
 		if err != nil || valueOf(routerID, text) != want {
 			t.Fatalf("%v: want the ID %s in\n%s", err, want, text)
 		}
 		if status := sharedAddressStatus(text, twoLinks, true); status.Outdated || status.Problem != "" {
 			t.Errorf("after: %+v", status)
+		}
+	}
+}
+
+func TestRunningKeepalivedThatCannotTakeOver(t *testing.T) {
+	s, _ := ParseSharedAddress("10.0.0.10", twoLinks)
+	unplugged := twoLinks[0]
+	unplugged.Down = true
+	for want, c := range map[string]struct {
+		program string
+		link    Link
+	}{
+		"has no cable":                   {"/bin/sh", unplugged},
+		"/stick/keystone does not exist": {t.TempDir() + "/stick/keystone", twoLinks[0]},
+	} {
+		text, err := s.KeepalivedConfig(HealthCheck{c.program, "/data", "443"}, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := sharedAddressStatus(text, []Link{c.link}, true).Problem; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

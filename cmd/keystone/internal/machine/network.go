@@ -13,6 +13,7 @@ import (
 type Link struct {
 	Name      string
 	Addresses []netip.Prefix // without link-local ones; the primary address of a network comes first
+	Down      bool           // switched off, or without a cable
 }
 
 // Links lists the machine's interfaces, including those that have no address.
@@ -27,7 +28,7 @@ func Links() ([]Link, error) {
 		if err != nil {
 			return nil, fmt.Errorf("can't list the addresses of %s: %w", i.Name, err)
 		}
-		link := Link{Name: i.Name}
+		link := Link{Name: i.Name, Down: i.Flags&net.FlagRunning == 0}
 		for _, a := range addresses {
 			if prefix, err := netip.ParsePrefix(a.String()); err == nil && prefix.Addr().IsGlobalUnicast() {
 				link.Addresses = append(link.Addresses, prefix)

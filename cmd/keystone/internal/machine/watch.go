@@ -1,7 +1,9 @@
 package machine
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
 	"os"
 	"regexp"
@@ -33,6 +35,7 @@ func sharedAddressStatus(text string, links []Link, running bool) *api.SharedAdd
 		Outdated: strings.Contains(text, "\n    nopreempt\n"),
 	}
 	name := valueOf(interfaceName, text)
+	program := valueOf(checkProgram, text)
 	inNetwork := false
 	for _, link := range links {
 		for _, own := range link.Addresses {
@@ -46,12 +49,22 @@ func sharedAddressStatus(text string, links []Link, running bool) *api.SharedAdd
 	switch {
 	case !slices.ContainsFunc(links, func(l Link) bool { return l.Name == name }):
 		status.Problem = fmt.Sprintf("keepalived waits for the interface %s, which does not exist", name)
+	case slices.ContainsFunc(links, func(l Link) bool { return l.Name == name && l.Down }):
+		status.Problem = fmt.Sprintf("the interface %s is switched off or has no cable", name)
 	case !inNetwork:
 		status.Problem = fmt.Sprintf("the interface %s is not in the network of %s", name, address)
 	case !running:
 		status.Problem = "keepalived is not running"
+	case isMissing(program):
+		status.Problem = fmt.Sprintf("keepalived can't check the node, because the program %s does not exist", program)
 	}
 	return status
+}
+
+// isMissing is false for a file that the node may not see, because keepalived runs as another user.
+func isMissing(path string) bool {
+	_, err := os.Stat(path)
+	return path != "" && errors.Is(err, fs.ErrNotExist)
 }
 
 // vrrpSocket matches a raw socket for IP protocol 112.
