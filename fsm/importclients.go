@@ -240,8 +240,9 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	}
 	old, exists := b.tx.Client(id)
 	marks := clientDetailsIn(b.m.Version).marks(b.m, &row.Client)
+	hasStaleSecret := b.mends(old.SecretHash, row.Client.SecretHash) || b.secretOutlivesSource(old, row.Client, p)
 	switch {
-	case exists && known && p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && !b.mends(old.SecretHash, row.Client.SecretHash):
+	case exists && known && p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && !hasStaleSecret:
 		b.done(iam.ImportClient, id, iam.ImportUnchanged)
 		return false, nil
 	case b.refusesFed(iam.ImportClient, id, old.Fed):
@@ -400,7 +401,7 @@ func (b *importing) takesSecret(here, source iam.Client, p *columnGroups, marks 
 	changed := p.changed(marks, clientSecret)
 	replaced := b.m.Has(ruleReplacedHashesEnd) && !isMarkOfHash(p.marks, clientSecret, "")
 	switch {
-	case b.mends(here.SecretHash, source.SecretHash):
+	case b.mends(here.SecretHash, source.SecretHash), b.secretOutlivesSource(here, source, p):
 		return true
 	case !changed || source.SecretHash == here.SecretHash && bytes.Equal(source.SecretDigest, here.SecretDigest):
 	case here.SecretDigest != nil && !b.hasImportedDigest(here, marks):

@@ -21,6 +21,13 @@ func (b *importing) outlivesSource(here iam.User, row ImportedUser, rec iam.Impo
 	return b.m.Has(ruleReplacedHashesEnd) && unsupported && !setHere && !iam.Unusable(here.PasswordHash)
 }
 
+// secretOutlivesSource is outlivesSource for a client. A secret that was created in Keystone has a digest, and no hash.
+func (b *importing) secretOutlivesSource(here, source iam.Client, p *columnGroups) bool {
+	unsupported := iam.Unusable(source.SecretHash) && !isMarkOfHash(p.marks, clientSecret, "")
+	isImported := here.SecretDigest == nil && here.SecretHash != ""
+	return b.m.Has(ruleReplacedHashesEnd) && unsupported && isImported && !iam.Unusable(here.SecretHash)
+}
+
 // takeUnsupportedHash replaces the password. The hash may come from a wrong mapping, so it counts as a new password, which ends lasting
 // credentials, only if the source dates it as one.
 func takeUnsupportedHash(u *iam.User, source iam.User) {
