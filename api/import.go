@@ -233,6 +233,8 @@ type ImportResponse struct {
 	// How many of the batch's users can sign in after it ("admitted"), and how many can't for each reason, such as "user_disabled" or
 	// "no_first_factor". Present if the request has `count_sign_ins`.
 	SignIns map[string]int `json:"sign_ins,omitzero"`
+	// In a dry run, how many existing users, roles and clients would gain or lose access in each way, such as "loses_sign_in".
+	AccessChanges map[string]int `json:"access_changes,omitzero"`
 	// One note for each row that Keystone refused, or had to adjust during the import.
 	Notes []ImportNote `json:"notes,omitempty"`
 }

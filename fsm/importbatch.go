@@ -128,6 +128,8 @@ type ImportOutcome struct {
 
 	// Obstacles are the batch's SignInObstacles, if it has CountSignIns.
 	Obstacles map[iam.ID]access.Decision `cbor:"-"`
+	// Changes has an entry such as iam.ImportLosesSignIn for each change of access. Only DryRun fills it.
+	Changes []string `cbor:"-"`
 }
 
 // ImportNote explains why a row was refused, or how it was altered.
@@ -197,9 +199,11 @@ func DryRun(s *store.Store, now iam.Time, c *ImportBatch) (out ImportOutcome, er
 	tried := *c
 	tried.Rehearsal = true
 	err = s.DryRun(func(tx *store.Tx) error {
+		before := c.readAccess(&tx.Reader, now)
 		value, err := tried.apply(tx, Meta{Index: tx.Meta.Index + 1, At: max(now, tx.Meta.Time), Version: max(1, tx.Meta.Needs)})
 		if err == nil {
 			out = value.(ImportOutcome)
+			out.Changes = before.changes(&tx.Reader, now)
 		}
 		if c.CountSignIns {
 			out.Obstacles = c.SignInObstacles(&tx.Reader, now)

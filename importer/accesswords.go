@@ -100,6 +100,8 @@ func guessAccess(a attribute) (rule string, clear bool) {
 	plain := len(rest) == 0
 	mail, negated := has([]string{"email", "mail"}), has([]string{"non", "not"})
 	switch {
+	case slices.Equal(rest, []string{"del"}) && !mail && !negated: // too short to delete anybody for it
+		return accessBlocked, true
 	case has(confirmed):
 		if !plain {
 			return accessIgnored, true

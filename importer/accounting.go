@@ -18,7 +18,8 @@ type accounting struct {
 	questions []Question
 	doubts    []error // see UndecidedError.cause
 	remarks   []string
-	saltKey   string // see planSalt
+	unstored  []string // values that are read, but have no place in Keystone
+	saltKey   string   // see planSalt
 	linked    []linkedTable
 	decided   []fact // that are read because of a decision
 
@@ -48,7 +49,7 @@ func (s *Source) accountForTables(ctx context.Context, conn *pgx.Conn) error {
 	s.nameLocalRoles()
 	for _, step := range []func(context.Context, *pgx.Conn, *survey) error{
 		s.askAboutUsers, s.planSalt, s.askAboutRestrictions, s.askAboutDoubts, s.askAboutGrants, s.askAboutUnknownColumns,
-		s.applyDecisions, s.noteUnconfirmed, s.noteNesting,
+		s.applyDecisions, s.noteUnconfirmed, s.noteNesting, s.noteExpiringPasswords,
 	} {
 		if err := step(ctx, conn, v); err != nil {
 			return err

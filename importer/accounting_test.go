@@ -88,6 +88,50 @@ var restrictingLayouts = []layout{
 		tables: threeUsers + `ALTER TABLE users ADD verbannt bool, ADD show_tips bool, ADD access_window_start time, ADD type text DEFAULT 'person';
 			UPDATE users SET verbannt = id = 2, show_tips = id = 1; UPDATE users SET access_window_start = '08:00' WHERE id = 3`,
 	},
+	{
+		name: "codes and dates with unknown names", want: "ann{until 2990} -bob -cid", answers: "users.fin=valid_until users.baja=blocked users.silenced_at=blocked",
+		tables: threeUsers + `ALTER TABLE users ADD fin date, ADD baja char DEFAULT 'N', ADD silenced_at timestamp, ADD shoe_size int, ADD birthday date;
+			UPDATE users SET fin = '2990-01-02', shoe_size = 38, birthday = '1990-01-01' WHERE id = 1;
+			UPDATE users SET baja = 'S' WHERE id = 2; UPDATE users SET silenced_at = now() WHERE id = 3`,
+	},
+	{
+		name: "a key that users share with groups", want: "ann -bob cid", stopsOld: true,
+		tables: threeUsers + `CREATE TABLE principals (id int PRIMARY KEY, type text, disabled int);
+			INSERT INTO principals VALUES (1, 'User', 0), (2, 'User', 1), (3, 'Group', 1)`,
+	},
+	{
+		name: "a tenant that is known by its code", want: "ann<North> -bob cid", answers: "tenants.disabled=blocked", stopsOld: true,
+		tables: threeUsers + `CREATE TABLE tenants (id int PRIMARY KEY, tenant_id text, name text, disabled bool);
+			INSERT INTO tenants VALUES (7, 't1', 'North', false), (8, 't2', 'South', true); ALTER TABLE users ADD tenant_id text; UPDATE users SET tenant_id = 't' || id`,
+	},
+	{
+		name: "bans with a duration", want: "ann -bob -cid", answers: "bans=blocked", stopsOld: true,
+		tables: threeUsers + `CREATE TABLE bans (user_id int, created_at timestamp, duration interval);
+			INSERT INTO bans VALUES (1, '1990-01-01', '1 day'), (2, now(), '1 year'), (3, '1990-01-01', '0')`,
+	},
+	{
+		name: "an abbreviated flag", want: "ann -bob(clerk) cid",
+		tables: threeUsers + twoRoles + `ALTER TABLE users ADD del_flag char DEFAULT '0'; UPDATE users SET del_flag = '2' WHERE id = 2;
+			ALTER TABLE roles ADD is_del int; UPDATE roles SET is_del = id - 1; CREATE TABLE user_roles AS SELECT 2 AS user_id, id AS role_id FROM roles`,
+	},
+	{
+		name: "a hash that is named after its algorithm, and a name that is unique in lower case", want: "ann",
+		tables: `CREATE TABLE users (id int PRIMARY KEY, name varchar, bcrypt_password_hash text, email text); INSERT INTO users VALUES (1, 'ann', 'h', 'a@example.org');
+			CREATE UNIQUE INDEX ON users (lower(name))`,
+	},
+	{
+		name: "a negative level", want: "-ann(level--1) bob(level-0) cid(level-1)", answers: "users.level=roles users.level[level--1]=blocked", stopsOld: true,
+		tables: threeUsers + `ALTER TABLE users ADD level int; UPDATE users SET level = id - 2`,
+	},
+	{
+		name: "a lockout among flags", want: "ann -bob cid", answers: "marks.name=[vip]", stopsOld: true,
+		tables: threeUsers + `CREATE TABLE marks (username text, name text); INSERT INTO marks VALUES ('ann', 'vip'), ('bob', 'lockout')`,
+	},
+	{
+		name: "a table that is linked in both directions", want: "ann -bob -cid", answers: "seats.active=allowed seats/user_id.active=allowed", stopsOld: true,
+		tables: threeUsers + `CREATE TABLE seats (id int PRIMARY KEY, user_id int UNIQUE REFERENCES users, active bool); INSERT INTO seats VALUES (7, 1, true), (8, 2, false);
+			ALTER TABLE users ADD parent_seat_id int REFERENCES seats; UPDATE users SET parent_seat_id = 8 WHERE id = 3`,
+	},
 	{name: "no users", answers: "users=ignored", stopsOld: true, tables: threeUsers + `DELETE FROM users`},
 	{
 		name: "two tables of accounts", want: "ann bob cid", answers: "staff.password=ignored",
@@ -151,6 +195,12 @@ var grantingLayouts = []layout{
 		tables: threeUsers + `CREATE TABLE teams (id int PRIMARY KEY, name text, deleted_at date); INSERT INTO teams VALUES (1, 'Night shift'), (2, 'Day');
 			CREATE TABLE team_members (team_id int, user_id int, role text, status text);
 			INSERT INTO team_members VALUES (1, 1, 'owner', 'joined'), (1, 2, 'owner', 'invited'), (2, 3, 'member', 'joined')`,
+	},
+	{
+		name: "roles of memberships", want: "ann(boss:team-5)<Board> bob cid", answers: "membership_roles.role_id=separate_roles",
+		tables: threeUsers + twoRoles + `CREATE TABLE teams (id int PRIMARY KEY, name text); INSERT INTO teams VALUES (5, 'Board');
+			CREATE TABLE memberships (id int PRIMARY KEY, user_id int, team_id int, revoked_at date); INSERT INTO memberships VALUES (8, 1, 5, NULL), (9, 2, 5, now());
+			CREATE TABLE membership_roles AS SELECT id AS membership_id, team_id, 2 AS role_id FROM memberships`,
 	},
 	{
 		name: "roles of groups", want: "ann(boss)<Board> bob cid",
@@ -261,6 +311,22 @@ func TestMappingsThatWouldGiveAccessStop(t *testing.T) {
 	t.Cleanup(func() { execute2(url, "DROP OWNED BY shortsighted", "DROP ROLE shortsighted") })
 	if asked := openQuestions(t, strings.Replace(url, "user=keystone", "user=shortsighted", 1), Mapping{}); strings.Join(asked, " ") != "bans" {
 		t.Errorf("with a table that can't be read, the questions are about %v", asked)
+	}
+}
+
+func TestWhatKeystoneWillNotEnforceIsNamed(t *testing.T) {
+	url := database(t, threeUsers+`ALTER TABLE users ADD password_expires_at date; UPDATE users SET password_expires_at = '2990-01-01' WHERE id = 2;
+		CREATE TABLE emails AS SELECT id AS user_id, username || '@example.org' AS email, id < 3 AS verified, true AS primary FROM users`)
+	s, err := Open(t.Context(), url, newMapping(t, url, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	remarks := strings.Join(s.Remarks(Options{}), "\n")
+	if !strings.Contains(remarks, "1 user (bob) won't expire") || !strings.Contains(remarks, "not set for 1 user (cid)") {
+		t.Errorf("the remarks are:\n%s", remarks)
+	}
+	if behind := s.stayedBehind(); !slices.Contains(behind, "future dates in users.password_expires_at") {
+		t.Errorf("stayed behind: %q", behind)
 	}
 }
 

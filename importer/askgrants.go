@@ -147,6 +147,7 @@ func (s *Source) askAboutGrant(ctx context.Context, conn *pgx.Conn, v *survey, g
 		q.guess = g.answer
 	case g.table.isPerson() && g.target == nil && !g.isFlag():
 		q.TakesValues = true // some types of users may be unable to sign in
+		q.Text += " If one of these roles keeps its holders out, also add --answer '" + g.key + "[NAME]=blocked'."
 	}
 	s.ask(q)
 	return s.askAboutMembershipStatus(ctx, conn, v, g, true)
@@ -205,7 +206,7 @@ func (g grant) listsNames() bool {
 	return !g.isFlag() && (g.sure || !g.value.isJSON())
 }
 
-// askAboutBlockingRoles asks about roles and groups with a name such as "Banned", by which some applications keep people out.
+// askAboutBlockingRoles asks about roles and groups with a name such as "Banned", or with a negative number, by which some applications keep people out.
 func (s *Source) askAboutBlockingRoles(ctx context.Context, conn *pgx.Conn, v *survey) error {
 	pattern := "^(role)?(" + strings.Join(accountstate.WordsFor(accountstate.Disabled, accountstate.Database), "|") + "|deleted|nologin|noaccess)(users?|accounts?|members?)?$"
 	for _, g := range v.grants() {
@@ -213,8 +214,8 @@ func (s *Source) askAboutBlockingRoles(ctx context.Context, conn *pgx.Conn, v *s
 		if s.hasDocumentedSchema() || !g.listsNames() || g.table.unread || (g.target != nil && g.target.hidden) || (hasRule && g.table.via == nil) || s.restrictsBy(g.key) {
 			continue
 		}
-		query := fmt.Sprintf("SELECT DISTINCT name FROM (%s) AS held WHERE translate(name, '_- ', '') ~* $1 AND NOT %s ORDER BY 1", s.holders(v, g), personIdle)
-		rows, _ := conn.Query(ctx, query, pattern) // CollectRows returns its error
+		query := fmt.Sprintf("SELECT DISTINCT name FROM (%s) AS held WHERE (translate(name, '_- ', '') ~* $1 OR ($2 AND name ~ '--[0-9]+$')) AND NOT %s ORDER BY 1", s.holders(v, g), personIdle)
+		rows, _ := conn.Query(ctx, query, pattern, g.target == nil && g.answer == answerRoles) // CollectRows returns its error
 		names, err := pgx.CollectRows(rows, pgx.RowTo[string])
 		if err != nil {
 			return err

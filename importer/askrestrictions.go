@@ -164,7 +164,7 @@ func (f fact) suspicion(rule string) string {
 		if !isText || f.isSetting || accountstate.ColumnNamed(f.value.name).Restricts("suspended") == accountstate.NoRestriction {
 			return ""
 		}
-		return text + " IN (" + literals(append(accountstate.WordsFor(accountstate.Disabled, accountstate.OtherColumn), "ban", "suspend", "suspension", "lockedout")) + ")"
+		return text + " IN (" + literals(append(accountstate.WordsFor(accountstate.Disabled, accountstate.OtherColumn), "ban", "suspend", "suspension", "lockedout", "lockout")) + ")"
 	case rule == accessValidUntil:
 		return f.value.timed(rule).instant() + " < '9999-01-01'"
 	case hasWord(f.value.name, append(removedWords, "archived", "closed")...) && !f.isSetting && !f.table.isAboutAccount():
@@ -282,7 +282,7 @@ func (s *Source) askAboutColumn(ctx context.Context, conn *pgx.Conn, t *table, c
 			return err
 		}
 		q.Text = fmt.Sprintf("This may restrict sign-in, and is true or set for %s.%s", who, q.Text)
-		if who.count == 0 && rule == accessBlocked {
+		if who.count == 0 && rule == accessBlocked && a.category != "S" { // a text such as blocked_tags is often the user's own setting
 			q.guess = rule
 		}
 	default:

@@ -150,47 +150,26 @@ func (s *Source) noteUnconfirmed(ctx context.Context, conn *pgx.Conn, _ *survey)
 	return nil
 }
 
-// askAboutUnknownColumns asks about each unexplained flag or category by which people differ, because no list of names is complete.
-// Only a new mapping gets these questions, unless the name is about signing in.
-func (s *Source) askAboutUnknownColumns(ctx context.Context, conn *pgx.Conn, v *survey) error {
-	for _, r := range v.tables {
-		if _, decided := s.mapping.decision(r.title); !r.isPerson() || r.unread || (decided && r.via != nil) {
-			continue
+// noteExpiringPasswords names the users whose passwords expire later, because Keystone has no such date for a single user.
+func (s *Source) noteExpiringPasswords(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	users := s.tables[usersShape]
+	dates := slices.DeleteFunc(slices.Clone(s.decided), func(f fact) bool { return s.mapping.Decisions[f.key].Rule != accessPasswordUntil })
+	for _, g := range users.gates {
+		if g.means.Rule == accessPasswordUntil {
+			from := fmt.Sprintf("(SELECT %s, %s FROM %s) u", users.personColumns(), quoted(g.column.name), users.sql())
+			dates = append(dates, fact{key: v.tables[0].title + "." + g.column.name, from: from, value: g.column})
 		}
-		for _, a := range r.attributes {
-			f, isAboutSignIn := r.columnFact(a.name), nameIs(signInLimitName, a.name)
-			_, isListed := s.mapping.Decisions[f.key]
-			isUnknown := (a.category == "B" || a.category == "E") && !hasWord(a.name, unrelated...) && !nameIs(preferenceName, a.name)
-			isWanted := isAboutSignIn || ((isUnknown || nameIs(signInSourceName, a.name)) && (s.isDraft || isListed))
-			if !isWanted || !a.readable || s.explainsColumn(v, f) {
-				continue
-			}
-			text := "coalesce(nullif(" + f.value.expression + "::text, 'false'), '')"
-			usual := fmt.Sprintf("(SELECT mode() WITHIN GROUP (ORDER BY %s) FROM %s WHERE NOT %s)", text, f.from, personIdle)
-			who, err := countPeople(ctx, conn, f.from, text+" <> "+usual+" AND NOT "+personIdle)
-			if err != nil {
-				return err
-			}
-			if who.count == 0 {
-				continue
-			}
-			q, err := columnQuestion(ctx, conn, f.key, f.from, f.value, accessBlocked)
-			if err != nil {
-				return err
-			}
-			q.Text = fmt.Sprintf("Keystone does not know this column, which sets %s apart from the others. Does it affect access?%s", who, q.Text)
-			q.Choices, q.optional = choices(accessBlocked, accessAllowed, answerRoles), !isAboutSignIn
-			s.ask(q)
+	}
+	for _, f := range dates {
+		who, err := countPeople(ctx, conn, f.from, f.value.instant()+" BETWEEN now() AND '9999-01-01' AND NOT "+personIdle)
+		if err != nil {
+			return err
+		}
+		if who.count > 0 {
+			s.remarks = append(s.remarks, fmt.Sprintf("Keystone does not store the future dates in %s, so the passwords of %s won't expire after your last import or sync. "+
+				"To let all passwords expire, set PASSWORD_MAX_AGE_DAYS.", f.key, who))
+			s.unstored = append(s.unstored, "future dates in "+f.key)
 		}
 	}
 	return nil
-}
-
-// explainsColumn tells whether the mapping or another kind of question deals with a column.
-func (s *Source) explainsColumn(v *survey, f fact) bool {
-	users := s.tables[usersShape]
-	_, hasRule := s.mapping.Tables[usersShape.name].Access[f.column]
-	rule, _ := guessAccess(f.value)
-	return (f.table.via == nil && (hasRule || users.hasGate(f.column) || slices.Contains(users.columns, f.column))) || rule != accessIgnored ||
-		users.readsFact(f) || s.tables[identitiesShape].readsFact(f) || v.grantOf(f).answer != ""
 }

@@ -36,7 +36,10 @@ func (r *related) rowFact() fact {
 	for _, column := range r.columns {
 		a := r.value(column)
 		rule, clear := guessAccess(a)
-		switch {
+		switch created := r.value(nearest("created_at", r.columns)); {
+		case a.kind == "interval" && hasWord(column, "duration") && created.isDate():
+			over = append(over, fmt.Sprintf("coalesce(%[1]s > '0' AND %[1]s < now() - %[2]s, false)", a.expression, created.instant()))
+			continue
 		case nameIs(liftedName, column):
 			rule = accessBlocked
 		case !clear:

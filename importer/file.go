@@ -48,6 +48,7 @@ func (s fileSender) Import(ctx context.Context, r api.ImportRequest) (api.Import
 	s.state.Cursor, s.o.OnConflict, s.o.DryRun = r.After, r.OnConflict, r.DryRun
 	answer, err := s.send(ctx, r)
 	if err == nil && r.CountSignIns {
+		s.o.FileOutcome.addChanges(answer)
 		s.o.FileOutcome.addBatch(len(r.Users)+r.Partial.Refused, r.Users, answer)
 	}
 	return answer, err

@@ -61,6 +61,12 @@ func (v *survey) grantOf(f fact) grant {
 			g.places = append(g.places, column)
 		}
 	}
+	if r.via != nil && r.via.isMembership && !r.isParent { // see addRolesOfMemberships
+		g.sure = g.sure && len(g.places) > 0 // the role may count only where its membership does
+		if g.answer == answerGroups {
+			g.answer = "" // the column repeats the membership's group
+		}
+	}
 	return g
 }
 
@@ -130,6 +136,26 @@ func (v *survey) grants() (all []grant) {
 
 func (r *related) isRolesOrGroups() bool {
 	return r.isParent && !r.authored && (nameIs(groupName, r.name) || nameIs(roleName, r.name))
+}
+
+// addRolesOfMemberships adds tables such as membership_roles, which refer to a membership instead of its user.
+func (v *survey) addRolesOfMemberships() {
+	for _, membership := range v.tables {
+		if !membership.isMembership {
+			continue
+		}
+		for i := range v.all {
+			o := &v.all[i]
+			if !o.isTable || !nameIs(roleName, o.name) {
+				continue
+			}
+			for _, column := range o.columns {
+				if link := v.all.referenceOf(o, column); link.to == membership.outline && !nameIs(authorName, column) {
+					v.add(&related{outline: o, via: membership, link: link})
+				}
+			}
+		}
+	}
 }
 
 // addTablesOfGroups adds the tables that give roles to groups. Other tables about groups and roles, such as their permissions, are

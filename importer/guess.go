@@ -33,6 +33,12 @@ func (s *Source) guess(ctx context.Context, conn *pgx.Conn) (err error) {
 		return err
 	}
 	known, name := s.outlines.known(usersShape)
+	if len(known) > 0 {
+		_, err := queried(ctx, conn, usersShape.name, known[0])
+		if refused, ok := errors.AsType[*pgconn.PgError](err); ok && (refused.Code == "42P01" || refused.Code == "42703") {
+			name = "" // a table or column is missing, so this application only resembles the known one
+		}
+	}
 	if name == "" || s.outlines.isEmptyBesideFull(name) {
 		known, name = nil, s.outlines.people()
 	}

@@ -64,7 +64,7 @@ func (o outline) login() string {
 	for _, plain := range []string{"uid", "userid", "name", "nickname", "nick", "alias", "screenname", "user"} {
 		name := o.named(plain)
 		isOnlyName := nearest("email", o.columns) == ""
-		if o.attribute(name).category == "S" && (isOnlyName || (slices.Contains(o.unique, name) && !strings.HasSuffix(plain, "id"))) {
+		if o.attribute(name).category == "S" && (isOnlyName || (slices.Contains(slices.Concat(o.unique, o.uniqueFolded), name) && !strings.HasSuffix(plain, "id"))) {
 			return name
 		}
 	}
@@ -104,6 +104,9 @@ func (r *related) selectField(field, column string) []string {
 		if found := nearest(part, r.columns); field == "password_hash" && found != "" && nearest(part, r.via.columns) == "" {
 			all = append(all, subquery(part, found))
 		}
+	}
+	if verified := nearest("is_verified", r.columns); field == "email" && verified != "" && !r.isPerson() && nearest("is_verified", r.via.columns) == "" {
+		all = append(all, subquery("is_verified", verified))
 	}
 	return all
 }

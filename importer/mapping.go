@@ -349,6 +349,7 @@ var synonyms = map[string][]string{
 	"totp_secret": {"otpsecret", "tfasecret", "twofasecret", "twofactorsecret", "mfasecret", "otpsecretkey", "totpkey", "twofatotpkey"},
 	"totp_enabled": {
 		"otpenabled", "otprequiredforlogin", "tfaenabled", "twofaenabled", "twofactorenabled", "twofactorconfirmedat", "mfaenabled", "has2fa", "is2faenabled", "twofascheme",
+		"twofactoractivated",
 	},
 }
 
@@ -366,6 +367,11 @@ func nearest(documented string, among []string) string {
 			if plainName(name) == want {
 				return name
 			}
+		}
+	}
+	for _, name := range among {
+		if documented == "password_hash" && passwordHashName.MatchString(plainName(name)) {
+			return name
 		}
 	}
 	return ""

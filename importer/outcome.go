@@ -18,6 +18,8 @@ type Outcome struct {
 	// Roles and Groups count the imported users who have each one directly.
 	Roles  map[string]int `json:"roles,omitempty"`
 	Groups map[string]int `json:"groups,omitempty"`
+	// Changes counts the existing users, roles and clients that would gain or lose access, by keys such as loses_sign_in. Only a dry run has it.
+	Changes map[string]int `json:"changes,omitempty"`
 	// StayedBehind names the tables and columns of a database that are not imported.
 	StayedBehind []string `json:"stayed_behind,omitempty"`
 }
@@ -50,6 +52,12 @@ func (o *Outcome) addMember(roles, groups []string) {
 	}
 	for _, name := range distinctNames(groups) {
 		increase(&o.Groups, name, 1)
+	}
+}
+
+func (o *Outcome) addChanges(answer api.ImportResponse) {
+	for change, n := range answer.AccessChanges {
+		increase(&o.Changes, change, n)
 	}
 }
 
@@ -98,7 +106,7 @@ func (s *Source) stayedBehind() (names []string) {
 	if s.tables[usersShape].relation.query != "" {
 		names = append(names, "the columns that the query for users leaves out")
 	}
-	return distinctNames(append(names, s.LeftOut()...))
+	return distinctNames(slices.Concat(names, s.unstored, s.LeftOut()))
 }
 
 // sourceColumns returns the source's names for those of the fields that it has. The table may be nil.

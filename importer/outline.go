@@ -15,11 +15,12 @@ type outline struct {
 	isTable      bool // not a view
 	hidden       bool // privileges or row-level security keep some of it from us
 
-	columns     []string
-	attributes  []attribute
-	unique      []string // the columns that are unique by themselves, the primary key first
-	foreignKeys []foreignKey
-	refers      map[string]string // the table that a column refers to, by a foreign key
+	columns      []string
+	attributes   []attribute
+	unique       []string // the columns that are unique by themselves, the primary key first
+	uniqueFolded []string // the columns that are unique in lower case
+	foreignKeys  []foreignKey
+	refers       map[string]string // the table that a column refers to, by a foreign key
 
 	accounts int // see countAccounts
 }
@@ -43,6 +44,8 @@ const listOutlines = `
 			FROM pg_attribute JOIN pg_type t ON t.oid = atttypid WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
 		ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = indkey[0]
 			WHERE indrelid = c.oid AND indisunique AND indnkeyatts = 1 AND indpred IS NULL ORDER BY NOT indisprimary, attnum),
+		ARRAY(SELECT m[1] FROM pg_index, regexp_matches(pg_get_expr(indexprs, indrelid), '^lower\(+"?(\w+)') m
+			WHERE indrelid = c.oid AND indisunique AND indnkeyatts = 1 AND indexprs IS NOT NULL),
 		(SELECT json_agg(json_build_object('Table', f.oid::int8, 'Name', f.relname,
 				'Own', ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY (conkey) ORDER BY array_position(conkey, attnum)),
 				'Theirs', ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = f.oid AND attnum = ANY (confkey) ORDER BY array_position(confkey, attnum))) ORDER BY conname)
@@ -58,7 +61,7 @@ func (s *Source) list(ctx context.Context, conn *pgx.Conn) (err error) {
 			Name, Kind, Category string
 			Readable             bool
 		}
-		err = row.Scan(&o.schema, &o.name, &o.oid, &o.isTable, &o.hidden, &columns, &o.unique, &o.foreignKeys)
+		err = row.Scan(&o.schema, &o.name, &o.oid, &o.isTable, &o.hidden, &columns, &o.unique, &o.uniqueFolded, &o.foreignKeys)
 		for _, c := range columns {
 			o.columns = append(o.columns, c.Name)
 			o.attributes = append(o.attributes, attribute{name: c.Name, kind: c.Kind, category: c.Category, readable: c.Readable})
@@ -172,18 +175,32 @@ func (all outlines) referenceOf(o *outline, column string) tableLink {
 		}
 		// app_user_groups.group_id refers to app_groups or groups.
 		prefix, ok := strings.CutSuffix(singular(plainName(to.name)), noun)
-		if ok && (prefix == "auth" || strings.HasPrefix(plainName(o.name), prefix)) && len(prefix) > bestLength && to.key() != "" && to.named(plainName(column), plainName(to.key())) == to.key() {
+		if ok && (prefix == "auth" || strings.HasPrefix(plainName(o.name), prefix)) && len(prefix) > bestLength && to.keyMeantBy(o.attribute(column)) != "" {
 			best, bestLength = to, len(prefix)
 		}
 	}
 	if best == nil {
 		return tableLink{}
 	}
-	key := best.key()
+	key := best.keyMeantBy(o.attribute(column))
 	if suffix == "uuid" && best.named(suffix) != "" {
 		key = best.named(suffix)
 	}
 	return tableLink{best, []string{column}, []string{key}}
+}
+
+// keyMeantBy returns the column to which another table's column, such as tenant_id, may refer, or "". If this table has such a column
+// beside its key, both usually refer to a third table. But an organization may have a code by which others know it.
+func (o outline) keyMeantBy(reference attribute) string {
+	namesake := o.named(plainName(reference.name))
+	isCode := reference.category == "S" && o.attribute(namesake).category == "S" && o.attribute(o.key()).category == "N"
+	switch {
+	case namesake == "", namesake == o.key():
+		return o.key()
+	case isCode && nameIs(groupName, o.name) && !hasWord(o.name, "user", "users") && o.named("userid") == "":
+		return namesake
+	}
+	return ""
 }
 
 // referredNoun takes apart a name such as team_id. The noun is "" if the column does not look like a reference.

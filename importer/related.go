@@ -54,6 +54,7 @@ func surveyFrom(ctx context.Context, conn *pgx.Conn, all outlines, users *outlin
 			}
 		}
 	}
+	v.addRolesOfMemberships()
 	v.addTablesOfGroups()
 	return v, nil
 }
@@ -145,7 +146,19 @@ func (v *survey) add(r *related) {
 		v.tables = append(v.tables, r)
 	} else if (v.tables[i].authored || v.tables[i].unmatched) && !r.authored && !r.unmatched && !strings.Contains(r.via.from, r.alias+" ") {
 		v.tables[i] = r
+	} else if r.isOwnRowBeside(v.tables[i]) {
+		r.title += "/" + r.link.own[0]
+		v.tables = append(v.tables, r)
 	}
+}
+
+// isOwnRowBeside tells whether users have their own row in a table, and also refer to another row, as parent_license_id does.
+func (r *related) isOwnRowBeside(known *related) bool {
+	if !known.isParent || known.via != r.via || r.isParent || r.authored || r.unmatched || !r.isSingle() {
+		return false
+	}
+	noun, _ := referredNoun(r.via.attribute(known.link.own[0]))
+	return noun != r.noun()
 }
 
 func (v *survey) addParents(child *related) {
@@ -264,6 +277,10 @@ func (v *survey) columnsMeantBy(o *outline, column string, person *related) []st
 func kindFilter(o *outline, column, userNoun string) string {
 	noun, _ := referredNoun(o.attribute(column))
 	kind := o.attribute(o.named(noun+"type", noun+"kind"))
+	if plainName(column) == "id" && nameIs(supertypeName, o.name) {
+		noun = o.noun()
+		kind = o.attribute(o.named(noun+"type", noun+"kind", "type", "kind"))
+	}
 	if noun == "" || noun == "user" || noun == userNoun || (kind.category != "S" && kind.category != "E") {
 		return ""
 	}

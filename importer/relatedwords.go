@@ -21,6 +21,8 @@ var (
 	contentColumn = lazyregexp.New(`^(title|body|content|url|amount|total|price|(access|refresh)?token(hash)?)$`)
 	// personName is a table whose row is the person under another name.
 	personName = lazyregexp.New(`(user|account|person|people|profile|entity|principal|employee|staff|partner|actor)$`)
+	// supertypeName is a table that may have a row with the same key for each user and each group.
+	supertypeName = lazyregexp.New(`(principal|entity|party|actor|subject)$`)
 	// standingName is a table that says more about a person's account.
 	standingName = lazyregexp.New(`(status|state|security|login|credential|password|validity|setting|option|detail|info|flag|contract|employment|approval)$`)
 	// banName is a table in which a row may by itself keep somebody out.
@@ -34,13 +36,15 @@ var (
 	signInLimitName  = lazyregexp.New(`^(is|use|can|allow|enable)?((password|local|web|ui)(login|signin|auth|access)|(login|logon|access)(window|time)(start|end|from|to))$`)
 	signInSourceName = lazyregexp.New(`^(auth|authentication)(source|service|type|method|provider|backend)?(id)?$|^login(type|source|method)$`)
 	preferenceName   = lazyregexp.New(`\b(show|hide|notify|display|email|mail|digest|seen|tour|onboard\w*|dark|format|language|locale|gender|sound|color|consent|lockout)\b`)
-	secretName       = lazyregexp.New(`secret|passw|pwd|token|hash|salt|seed|key|\bpin\b|otp|factor|mfa|2fa`)
+	// routineName is a number, a letter or a date by which people differ in every application.
+	routineName = lazyregexp.New(`creat|updat|modif|insert|changed|joined|birth|\bdob\b|remember|log(ged)?in|signin|visit|^last|^[cm]time$|version|\b(sex|initial|num|nb|failed)\b|name$|id$`)
+	secretName  = lazyregexp.New(`secret|passw|pwd|token|hash|salt|seed|key|\bpin\b|otp|factor|mfa|2fa`)
 
 	roleName    = lazyregexp.New(`(role|authority)(entity|name|(target)?id|slug|code|type)?$`)
 	ownRoleName = lazyregexp.New(`^(user|app|global|system|site|instance|account|access|admin|auth|org|team)?(role|authority)`)
 	groupName   = lazyregexp.New(`(group|grp|team|department|organi[sz]ation|\borg|workspace|tenant|company|cohort)(entity|name|id)?$|^gid$`)
 	// rankName is a column whose value may be a privilege, and adminName one that is a privilege if it is set.
-	rankName  = lazyregexp.New(`(permission|privilege|\bright|capability|level|\brank|policy)(id|name)?$|^(user|account|member|membership|a)?(type|kind)(id)?$`)
+	rankName  = lazyregexp.New(`(permission|\bperm(templ)?|privilege|\bright|capability|level|\brank|policy)(id|name)?$|^(user|account|member|membership|a)?(type|kind)(id)?$`)
 	adminName = lazyregexp.New(`^(is|has)?(super|sys|system|site|global|instance|server|root|scheme|org|team|group)?` +
 		`(admin|administrator|superuser|staff|moderator|owner|manager|auditor|guest|readonly)(flag)?$`)
 	// placeName is a column that says where a role counts.
@@ -52,6 +56,7 @@ var (
 
 	settingKeyName   = lazyregexp.New(`(key|name|property|attribute|setting|option|preference|field|claimtype)(id)?$|^(k|var|param|type)$`)
 	settingValueName = lazyregexp.New(`value$|^(v|val)$`)
+	passwordHashName = lazyregexp.New(`^(bcrypt|scrypt|argon2|user|login|local|hashed|salted)*(password|passwd|pwd|pass|pw)(hash|hashed|digest|bcrypt|scrypt|argon2)*$`)
 	passwordEndName  = lazyregexp.New(`^(user)?(password|passwd|pwd|pass|pw)(expir[a-z]*|valid(until|to|till))$`)
 )
 

@@ -94,6 +94,7 @@ func (r *Report) add(b *batch, answer api.ImportResponse) {
 	c.Unchanged += max(0, answer.Unchanged-(deleted-answer.Deleted))
 	c.RefusalEffects = c.Plus(answer.RefusalEffects)
 	c.Refused += answer.Refused + b.refused
+	r.Outcome.addChanges(answer)
 	if b.kind == usersShape.kind {
 		r.Outcome.addBatch(b.rows-b.gone, b.request.Users, answer)
 	}

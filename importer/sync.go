@@ -239,7 +239,11 @@ func (y *syncer) run(ctx context.Context) error {
 		why = cannot.why
 	}
 	y.withdraw(ctx, y.o.Method != SyncPolling)
-	y.o.Say("The sync uses polling. Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". " +
+	quick := "Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". "
+	if users := y.source.tables[usersShape]; !users.reads("updated_at") || !users.isTime(users.at["updated_at"]) {
+		quick = "The users have no timestamp updated_at, so a ban or a new password can take " + y.o.FullEvery.String() + " to arrive. "
+	}
+	y.o.Say("The sync uses polling. " + quick +
 		"To find deleted rows and changed assignments (such as a user's roles), Keystone compares all data every " + y.o.FullEvery.String() + ". " +
 		"Logical replication is not used, because " + why + ".")
 	return y.poll(ctx)

@@ -32,6 +32,9 @@ func (v *verifier) role(s *api.ImportRole, here *iam.Role) (f findings) {
 	f.details(s.RoleDetails, roleDetails(here), v.detailed && !adopted)
 	scopes := s.Scopes
 	if adopted { // it keeps what Keystone needs it to have
+		if len(here.Scopes) > 0 && !v.sameNames(scopes, here.Scopes) {
+			v.uncompared["additional scopes of roles that Keystone had before the import"]++
+		}
 		scopes = append(v.namesOf(here.Scopes), scopes...)
 	}
 	f.differ("scopes", !v.sameNames(scopes, here.Scopes))

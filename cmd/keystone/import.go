@@ -69,6 +69,7 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	f.StringArray("answer", nil, answerUsage)
 	run.file.addFlags(f)
 	addMostSuspendedFlag(cmd)
+	addLatestCopyFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if run.o.Batch, err = cli.WholeNumber("batch", batch, 1, 2000); err != nil {
 			return err
@@ -183,7 +184,7 @@ func (r *importRun) do(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	isCopy, err := nameImport(ctx, cmd.ErrOrStderr(), source, &r.o)
+	isCopy, err := nameImport(ctx, cmd, source, &r.o)
 	if err != nil {
 		return err
 	}

@@ -74,6 +74,39 @@ END`)
 	}
 }
 
+func TestUnconfirmedCopyGivesNoAccess(t *testing.T) {
+	shell := postgresShell(t)
+	n := testcluster.Start(t, 1).Nodes[0]
+	run := func(args ...string) (string, error) { return command(t, "", append(args, "--data", n.Dir)...) }
+	// With UUIDs, a dump that is restored in the same place has the same default name. With numbers it has another one.
+	for name, key := range map[string]string{"uuid": "md5(n::text)::uuid", "number": "n"} {
+		scratch := "scratch_" + name + os.Getenv("PGDATABASE")
+		t.Setenv(databaseVariable, "postgresql:///"+scratch)
+		restore := func(active string) {
+			shell(fmt.Sprintf(`dropdb --force --if-exists %[1]s; createdb %[1]s; psql %[1]s -c "CREATE TABLE users AS
+				SELECT %s AS id, '%s' || n AS username, md5('x') AS password_hash, %s AS is_active FROM generate_series(1, 5) n;
+				ALTER TABLE users ADD PRIMARY KEY (id)"`, scratch, key, name, active))
+		}
+		restore("n > 1")
+		if _, err := run("import"); err != nil {
+			t.Fatal(err)
+		}
+		restore("true")
+		for _, args := range [][]string{{"import"}, {"import", "sync", "--until-idle"}} {
+			if _, err := run(args...); err == nil || !strings.Contains(err.Error(), "add --latest-copy") {
+				t.Errorf("%s, %s: %v", name, args, err)
+			}
+		}
+		if out, err := run("import", "--dry-run"); err != nil || !strings.Contains(out, "Would change: users who are let in again (1).") {
+			t.Errorf("%s, dry run: %v\n%s", name, err, out)
+		}
+		if out, err := run("import", "--latest-copy"); err != nil || !strings.Contains(out, "Can sign in: 5 of 5") {
+			t.Errorf("%s, confirmed: %v\n%s", name, err, out)
+		}
+		shell("dropdb --force " + scratch)
+	}
+}
+
 func TestImportCSVOfPsql(t *testing.T) {
 	shell := postgresShell(t)
 	n := testcluster.Start(t, 1).Nodes[0]

@@ -27,7 +27,7 @@ const maxPiped = 128 << 20
 // The flags of keystone import that are for one kind of source.
 var (
 	fileFlags     = []string{"encoding", "column", "ignore-unknown-status", "invite", "verify-addresses"}
-	databaseFlags = []string{"schema", "mapping", "answer", "sessions", "rate-limits", "suspend-missing"}
+	databaseFlags = []string{"schema", "mapping", "answer", "sessions", "rate-limits", "suspend-missing", "latest-copy"}
 )
 
 // fileImport is what the flags say about a file.

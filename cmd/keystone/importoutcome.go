@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -54,6 +53,8 @@ func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
 	printNames(out, "Roles: ", largestFirst(o.Roles))
 	printNames(out, "Groups: ", largestFirst(o.Groups))
 	printNames(out, "Stayed behind: ", o.StayedBehind)
+	changes, _ := describeAccessChanges(o)
+	printNames(out, "Would change: ", changes)
 }
 
 func largestFirst(counts map[string]int) []string {
@@ -72,16 +73,4 @@ func printNames(out io.Writer, title string, names []string) {
 	if len(names) > 0 {
 		printWrapped(out, title, strings.Join(names, ", ")+".")
 	}
-}
-
-// nameImport gives an import its default name. isCopy says that the database continues an import from another place.
-func nameImport(ctx context.Context, out io.Writer, source *importer.Source, o *importer.Options) (isCopy bool, err error) {
-	if o.Name != "" {
-		return false, nil
-	}
-	if o.Name, err = source.RecognizeName(ctx, *o); err != nil || o.Name == source.Name() {
-		return false, err
-	}
-	printWrapped(out, "note: ", "this database has the users of the import "+o.Name+", so it updates them. For a separate source, add --name "+source.Name()+".")
-	return true, nil
 }

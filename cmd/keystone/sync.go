@@ -61,6 +61,7 @@ When everybody has moved to Keystone, run keystone import sync --drop.`,
 	}))
 	run.flags(cmd)
 	addMostSuspendedFlag(cmd)
+	addLatestCopyFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if err := run.check(); err != nil {
 			return err
@@ -177,7 +178,7 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 	if r.drop {
 		return r.remove(ctx, cmd, source)
 	}
-	if _, err := nameImport(ctx, cmd.ErrOrStderr(), source, &r.s.Options); err != nil {
+	if _, err := nameImport(ctx, cmd, source, &r.s.Options); err != nil {
 		return err
 	}
 	closeNotes, err := r.openNotes()

@@ -97,6 +97,7 @@ func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm
 		}
 		index = at
 		maps.Copy(out.Obstacles, one.Obstacles)
+		out.Changes = append(out.Changes, one.Changes...)
 		out.Created += one.Created
 		out.Updated += one.Updated
 		out.Unchanged += one.Unchanged

@@ -21,6 +21,9 @@ var (
 	notInName        = regexp.MustCompile(`[^a-z0-9]+`)
 )
 
+// ScratchPrefix begins the name of each database into which DumpAdvice restores a dump.
+const ScratchPrefix = "scratch_"
+
 // DumpAdvice returns the commands that import a dump of PostgreSQL, or "" if the file that begins with head is none.
 // For the directory format, head is from toc.dat.
 func DumpAdvice(head []byte, path string) string {
@@ -32,7 +35,7 @@ func DumpAdvice(head []byte, path string) string {
 	}
 	name, _, _ := strings.Cut(strings.ToLower(filepath.Base(path)), ".")
 	name = notInName.ReplaceAllString(name, "_")
-	scratch := "scratch_" + name[:min(len(name), 30)]
+	scratch := ScratchPrefix + name[:min(len(name), 30)]
 	restore := "pg_restore --no-owner --no-privileges --dbname " + scratch
 	url := "export DATABASE_URL=postgresql:///" + scratch
 	switch {

@@ -117,6 +117,12 @@ func (in *importIn) tell(r api.ImportRequest, out fsm.ImportOutcome) api.ImportR
 			answer.SignIns[string(obstacle)]++
 		}
 	}
+	if len(out.Changes) > 0 {
+		answer.AccessChanges = map[string]int{}
+		for _, change := range out.Changes {
+			answer.AccessChanges[change]++
+		}
+	}
 	answer.DeriveRules() // the leader may run an older release
 	if r.DryRun {
 		answer.Cursor = r.After

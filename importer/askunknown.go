@@ -1,0 +1,91 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// askAboutUnknownColumns asks about each unexplained flag, code or date by which people differ, because no list of names is complete.
+// Only a new mapping gets these questions, unless the name is about signing in.
+func (s *Source) askAboutUnknownColumns(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	for _, r := range v.tables {
+		isOfPerson := r.isPerson() || (r.via.isPerson() && r.isSingle() && !r.isParent && !r.isContent() && !r.isMembership && !r.isBanList() && !isFactorTable(r.name))
+		if _, decided := s.mapping.decision(r.title); !isOfPerson || r.unread || (decided && r.via != nil) {
+			continue
+		}
+		for _, a := range r.attributes {
+			f := r.columnFact(a.name)
+			_, isListed := s.mapping.Decisions[f.key]
+			isAboutSignIn := nameIs(signInLimitName, a.name)
+			if !a.readable || (!isAboutSignIn && !s.isDraft && !isListed) || s.explainsColumn(v, f) {
+				continue
+			}
+			if err := s.askAboutUnknownColumn(ctx, conn, v, f, !isAboutSignIn); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Source) askAboutUnknownColumn(ctx context.Context, conn *pgx.Conn, v *survey, f fact, optional bool) error {
+	condition := v.setsApart(f)
+	if condition == "" {
+		return nil
+	}
+	who, err := countPeople(ctx, conn, f.from, condition+" AND NOT "+personIdle)
+	if err != nil || who.count == 0 {
+		return err
+	}
+	q, err := columnQuestion(ctx, conn, f.key, f.from, f.value, accessBlocked)
+	if err != nil {
+		return err
+	}
+	q.Text = fmt.Sprintf("Keystone does not know this column, which sets %s apart from the others. Does it affect access?%s", who, q.Text)
+	q.optional = optional
+	if !f.value.isDate() {
+		q.Choices = choices(accessBlocked, accessAllowed, answerRoles)
+	}
+	s.ask(q)
+	return nil
+}
+
+func (a attribute) isDate() bool { return a.kind == "date" || strings.HasPrefix(a.kind, "timestamp") }
+
+// setsApart returns the condition under which a column sets a user apart as a status would, or "" if it is surely no status.
+func (v *survey) setsApart(f fact) string {
+	a := f.value
+	ofAll := func(aggregate string) string {
+		return fmt.Sprintf("(SELECT %s FROM %s WHERE NOT %s)", aggregate, f.from, personIdle)
+	}
+	text := "coalesce(nullif(left(" + a.expression + "::text, 100), 'false'), '')"
+	isUnusual := text + " <> " + ofAll("mode() WITHIN GROUP (ORDER BY "+text+")")
+	switch {
+	case nameIs(signInLimitName, a.name), nameIs(signInSourceName, a.name):
+		return isUnusual
+	case hasWord(a.name, unrelated...), nameIs(preferenceName, a.name):
+	case a.category == "B", a.category == "E":
+		return isUnusual
+	case nameIs(routineName, a.name), nameIs(secretName, a.name), f.table.isLink(a.name), slices.Contains(f.table.unique, a.name):
+	case v.all.referenceOf(f.table.outline, a.name).to != nil:
+	case a.isDate(): // an end lies in the future, and few people have the date of a ban
+		return fmt.Sprintf("(%[1]s > now() OR (%[1]s IS NOT NULL AND %[2]s))", a.expression, ofAll("2 * count("+a.expression+") <= count(*)"))
+	case a.category == "N", a.category == "S": // databases without a boolean type have left flags such as 0 and 1, or Y and N
+		isCode := fmt.Sprintf(`count(DISTINCT %[1]s) <= 4 AND bool_and(%[1]s ~* '^(-?\d|[a-z]|yes|no|true|false|on|off|)$')`, text)
+		return "CASE WHEN " + ofAll(isCode) + " THEN " + isUnusual + " END"
+	}
+	return ""
+}
+
+// explainsColumn tells whether the mapping or another kind of question deals with a column.
+func (s *Source) explainsColumn(v *survey, f fact) bool {
+	users := s.tables[usersShape]
+	_, hasRule := s.mapping.Tables[usersShape.name].Access[f.column]
+	rule, _ := guessAccess(f.value)
+	return (f.table.via == nil && (hasRule || users.hasGate(f.column) || slices.Contains(users.columns, f.column))) || rule != accessIgnored ||
+		users.readsFact(f) || s.tables[identitiesShape].readsFact(f) || v.grantOf(f).answer != ""
+}
