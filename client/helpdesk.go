@@ -42,3 +42,21 @@ func (c *Client) OffboardUser(ctx context.Context, ref string) (out api.Offboard
 	err = c.call(ctx, http.MethodPost, userPath(ref)+"/offboard", nil, &out)
 	return out, err
 }
+
+// ReportLostDevice signs a user out, removes the credentials that were on the device, and returns their way back in.
+func (c *Client) ReportLostDevice(ctx context.Context, ref string, r api.LostDeviceRequest) (out api.AccountRecovery, err error) {
+	err = c.call(ctx, http.MethodPost, userPath(ref)+"/lost-device", r, &out)
+	return out, err
+}
+
+// RecoverUser removes the credentials of a locked-down user, enables the account, and returns their way back in.
+func (c *Client) RecoverUser(ctx context.Context, ref string, r api.RecoverUserRequest) (out api.AccountRecovery, err error) {
+	err = c.call(ctx, http.MethodPost, userPath(ref)+"/recover", r, &out)
+	return out, err
+}
+
+// UserSignIns lists a user's latest attempts to sign in.
+func (c *Client) UserSignIns(ctx context.Context, ref string) (out api.UserSignIns, err error) {
+	err = c.call(ctx, http.MethodGet, userPath(ref)+"/sign-ins", nil, &out)
+	return out, err
+}

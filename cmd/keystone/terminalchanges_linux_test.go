@@ -81,6 +81,8 @@ var changesAtTerminal = []terminalChange{
 	{"session end mira", `Ended 0 sessions for mira\.`},
 	{"user create --username leaver", ""},
 	{"user lock-down leaver", `Locked down leaver, and revoked their sessions and tokens\.`},
+	{"user recover leaver --yes", `Recovered the account of leaver\..*removed +│ Password.*link, shown only once`},
+	{"user lost-device leaver --had nothing", `Signed leaver out everywhere\.`},
 	{"user offboard leaver --yes", `Off-boarded leaver: the account is disabled`},
 	{"user delete leaver", `Deleted the user leaver\.`},
 
@@ -211,7 +213,7 @@ var changesAtTerminal = []terminalChange{
 // Every other command is in one of these lists, by its path, by its last word or by its first word.
 var (
 	readingCommands = []string{
-		"list", "show", "status", "explain", "verify", "check", "test", "applications", "credentials",
+		"list", "show", "status", "explain", "verify", "check", "test", "applications", "credentials", "sign-ins",
 		"access report", "analytics", "api-key suspended", "audit", "authority export", "ssh authority export", "bench", "client ldap", "client linux", "cluster join-command",
 		"completion", "doctor", "dump", "group members", "health", "import mapping", "import test-login", "key public", "openapi",
 		"proxy config", "secret generate", "secret new", "site accounts", "site audit", "site blocks", "site preview", "site readiness",

@@ -85,7 +85,7 @@ type API struct {
 func (a *API) Routes() []engine.Route {
 	return withEffects(slices.Concat(
 		engine.Group{Path: engine.BasePath + "/admin", Auth: engine.Bearer, BodyLimit: engine.MaxAdminBody, Limit: engine.LimitAPI, NoStore: true}.Of(slices.Concat(
-			a.userRoutes(), a.userAccessRoutes(), a.helpDeskRoutes(), a.offboardingRoutes(), a.setupLinkRoutes(), a.factorRoutes(), a.sessionRoutes(),
+			a.userRoutes(), a.userAccessRoutes(), a.helpDeskRoutes(), a.recoveryRoutes(), a.offboardingRoutes(), a.setupLinkRoutes(), a.factorRoutes(), a.sessionRoutes(),
 			a.clientRoutes(), a.explainRoutes(), a.tokenExplainRoutes(), a.devicePasswordRoutes(), a.posixRoutes(), a.proxyRoutes(), a.roleRoutes(), a.groupRoutes(), a.invitationRoutes(), a.accessRequestRoutes(), a.scopeRoutes(), a.auditRoutes(), a.keyRoutes(),
 			a.apiKeyRoutes(), a.credentialRoutes(), a.siteRoutes(), a.siteProfileRoutes(), a.sitePeopleRoutes(), a.centerRoutes(), a.extensionRoutes(), a.siteAccountRoutes(), a.keyReplacementRoutes(),
 			a.doctorRoutes(), a.configurationRoutes(), a.infrastructureRoutes(), a.appCertificateRoutes(), a.loadTestRoutes(),

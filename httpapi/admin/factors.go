@@ -50,11 +50,14 @@ func (a *API) userFactors(ctx context.Context, x *engine.Exchange, _ engine.Noth
 func (a *API) resetUserFactors(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.SessionsEnded, error) {
 	done, index, err := a.Accounts.ResetFactors(ctx, accounts.Target{Ref: x.Key("id"), By: by(x), Origin: x.Origin()})
 	x.Reflects(index)
-	out := api.SessionsEnded{Message: "All second factors removed successfully", SessionsTerminated: done.Ended}
-	if done.SetupCode != "" {
-		out.SetupCode = &api.SetupCode{Username: done.User.Username, Code: done.SetupCode, ExpiresAt: done.ExpiresAt.Std()}
+	return api.SessionsEnded{Message: "All second factors removed successfully", SessionsTerminated: done.Ended, SetupCode: describeSetupCode(done)}, err
+}
+
+func describeSetupCode(done accounts.FactorReset) *api.SetupCode {
+	if done.SetupCode == "" {
+		return nil
 	}
-	return out, err
+	return &api.SetupCode{Username: done.User.Username, Code: done.SetupCode, ExpiresAt: done.ExpiresAt.Std()}
 }
 
 func (a *API) removeUserFactor(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {

@@ -44,11 +44,15 @@ func (a *API) createSetupLink(ctx context.Context, x *engine.Exchange, r api.Set
 		return api.SetupLink{}, err
 	}
 	x.Reflects(link.Index)
-	out := api.SetupLink{Purpose: api.SetupReset, Username: link.User.Username, URL: link.URL, ExpiresAt: link.ExpiresAt.Std()}
+	return describeSetupLink(link)
+}
+
+func describeSetupLink(link accounts.SetupLink) (out api.SetupLink, err error) {
+	out = api.SetupLink{Purpose: api.SetupReset, Username: link.User.Username, URL: link.URL, ExpiresAt: link.ExpiresAt.Std()}
 	if link.Invitation {
 		out.Purpose = api.SetupInvitation
 	}
-	if r.SendEmail {
+	if link.URL == "" { // it was mailed
 		out.SentTo, out.Delivery, out.DeliveryProblem = link.User.Email, string(link.Delivery.State), link.Delivery.Problem.Sentence()
 		return out, nil
 	}

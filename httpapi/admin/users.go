@@ -64,6 +64,7 @@ func (a *API) userRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Lock down a user", ID: "lockDownUser", Success: "The account is disabled, and all of its sessions and tokens are revoked on all nodes.", InPath: "The user's id.",
 				Text: "Disables the account, and revokes its sessions, tokens and keys. Use this if somebody else may have access to the account. " +
+					"The password and second factors stay, so recover the account afterward instead of enabling it. " +
 					"You can even lock down the last administrator. To get a new administrator after that, run `keystone admin create` on a node. " +
 					"Repeating the call has no further effect.", Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},

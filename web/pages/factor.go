@@ -68,6 +68,8 @@ type QR struct {
 type RecoveryCodes struct {
 	Codes []string
 	Next  string // an address
+	// StoppedByFactor names the applications that refuse the account password of somebody who has a second factor.
+	StoppedByFactor []string
 }
 
 // Factors are the authenticator apps and recovery codes of an account.
@@ -84,6 +86,7 @@ type Factors struct {
 	Devices              []KnownDevice
 	// PasswordSuffices says that the person has a password and no second factor of any kind.
 	PasswordSuffices bool
+	StoppedByFactor  []string // as of RecoveryCodes
 }
 
 // KnownDevice is a browser in which the person is not asked for a second factor.

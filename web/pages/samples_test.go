@@ -84,7 +84,7 @@ var samples = []sample{
 	},
 	{"site-password", Reset{Form: sent, Username: "lena.fischer", Fed: true}, "site-password reset-submit"},
 	{"site-profile", Profile{Back: "/account", FirstName: "Lena", Fed: true, Data: "/account/data"}, "fed nav-data profile-back"},
-	{"recovery-codes", RecoveryCodes{Codes: []string{"abcd-efgh-ijkl-mnop", "qrst-uvwx-yz23-4567"}, Next: "/account"}, "recovery-codes codes-copy codes-download factor-continue"},
+	{"recovery-codes", RecoveryCodes{Codes: []string{"abcd-efgh-ijkl-mnop", "qrst-uvwx-yz23-4567"}, Next: "/account", StoppedByFactor: []string{"NAS"}}, "recovery-codes device-password-needed codes-copy codes-download factor-continue"},
 	{
 		"choose-account",
 		ChooseAccount{Form: sent, App: "Northwind Orders", Person: lena},
@@ -185,7 +185,12 @@ var samples = []sample{
 	{
 		"applications",
 		Applications{
-			All:     []Application{{"Northwind Orders", "https://orders.northwind.example/", "orders.northwind.example"}},
+			All: []Application{{"Northwind Orders", "https://orders.northwind.example/", "orders.northwind.example"}},
+			WithPassword: []PasswordApplication{
+				{Name: "Git", URL: "/account/device-passwords"},
+				{Name: "NAS", URL: "/account/device-passwords", NeedsDevicePassword: true},
+				{Name: "Proxmox", URL: "/account", NeedsCode: true},
+			},
 			Notices: AccountNotices{FactorFrom: now.AddDate(0, 0, 14), SetUp: "/account", LastSignIn: now.AddDate(0, 0, -1), LastAddress: "203.0.113.7", Failures: 2},
 		},
 		"grace-period grace-period-set-up last-sign-in applications",

@@ -49,6 +49,8 @@ type Applications struct {
 	All     []Application
 	Notices AccountNotices
 	WiFi    string // address of that page; "" = no RADIUS application admits the person
+
+	WithPassword []PasswordApplication
 }
 
 // Application is one that can be opened.

@@ -186,6 +186,7 @@ type texts struct {
 	Join    joinTexts
 
 	DevicePasswords devicePasswordTexts
+	PasswordApps    passwordAppTexts
 	RootCertificate rootCertificateTexts
 	WiFi            wifiTexts
 	SharedComputer  sharedComputerTexts

@@ -17,11 +17,16 @@ func (s *Service) EndPassword(ctx context.Context, t Target) (ended bool, link S
 		return ended, link, err
 	}
 	if _, err := s.on(ctx, t, access.SetPassword, func(u iam.User) (fsm.Command, error) {
-		none := fsm.NewPassword{Hash: iam.UnusableHash, OldHash: u.PasswordHash, Remember: max(1, s.policy().remember())}
-		return &fsm.SetPassword{ID: u.ID, New: none, IfVersion: u.Version}, nil
+		return s.removePassword(u), nil
 	}); err != nil {
 		return false, link, err
 	}
 	link, err = s.CreateSetupLink(ctx, t, int64(iam.InvitationLifetime.Seconds()), false)
 	return true, link, err
+}
+
+// removePassword returns a command that leaves the user without a password, and remembers the hash so that it is not chosen again.
+func (s *Service) removePassword(u iam.User) fsm.Command {
+	none := fsm.NewPassword{Hash: iam.UnusableHash, OldHash: u.PasswordHash, Remember: max(1, s.policy().remember())}
+	return &fsm.SetPassword{ID: u.ID, New: none, IfVersion: u.Version}
 }

@@ -72,6 +72,9 @@ func (s *Service) newPassword(ctx context.Context, field string, user iam.User, 
 
 // reuseDepth is how many of the last passwords the user may not choose. One that must be replaced never stays.
 func (s *Service) reuseDepth(user iam.User) int {
+	if user.PasswordHash == iam.UnusableHash && len(user.PreviousHashes) > 0 { // the password before it was removed, so a thief may know it
+		return max(2, s.policy().PreventReuse)
+	}
 	if user.MustReplacePassword(s.Login.Settings().Passwords, s.Login.Now()) {
 		return max(1, s.policy().PreventReuse)
 	}

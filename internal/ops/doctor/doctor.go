@@ -74,7 +74,7 @@ type Local struct {
 	// RADIUSDrops returns by reason the addresses whose packets were dropped lately. It asks all nodes, and may be nil.
 	RADIUSDrops func() map[string][]string
 	// OutdatedSecrets names the LDAP and RADIUS devices that last used a secret which will soon end, and the LDAP ones that last used a
-	// wrong secret. It asks all nodes, and may be nil.
+	// wrong secret. Each name begins with the client ID and a space. It asks all nodes, and may be nil.
 	OutdatedSecrets func() (previous, wrong []string)
 
 	// What recent requests say about proxies; see engine.ProxySigns.
@@ -148,13 +148,18 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 		return nil
 	})
 	e.checkSafekeeping(kept)
+	return e.findings(), err
+}
+
+// findings returns what was reported, the most serious first.
+func (e *examination) findings() []api.Finding {
 	findings := []api.Finding{}
 	for _, text := range texts {
 		if f, found := e.found[text.code]; found {
 			findings = append(findings, f)
 		}
 	}
-	return findings, err
+	return findings
 }
 
 // report records a finding. The values fill in its summary.

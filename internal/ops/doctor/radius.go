@@ -67,17 +67,9 @@ var (
 
 // checkRADIUS names the devices whose packets were dropped. The reasons are those of radius.Drop.
 func (e *examination) checkRADIUS(clients []*iam.Client) {
-	var drops map[string][]string
 	if e.local.RADIUSDrops != nil {
-		drops = e.local.RADIUSDrops()
+		e.reportDrops(e.local.RADIUSDrops())
 	}
-	e.reportEach(radiusUnknownDevice, iam.ScopeReadClients, drops["unknown_address"])
-	e.reportEach(radiusWrongSecret, iam.ScopeReadClients, drops["wrong_secret"])
-	e.reportEach(radiusNoAuthenticator, iam.ScopeReadClients, drops["no_message_authenticator"])
-	e.reportEach(radiusCertificate, iam.ScopeReadClients, drops["wrong_certificate"])
-	e.reportEach(radiusAmbiguous, iam.ScopeReadClients, drops["ambiguous_address"])
-	e.reportEach(radiusClientUnusable, iam.ScopeReadClients, slices.Concat(drops["client_disabled"], drops["no_secret"]))
-	e.reportEach(radiusUnconfirmed, iam.ScopeReadClients, drops[UnconfirmedDisconnect])
 	var excepted []string
 	for _, c := range clients {
 		if c.Active && c.RADIUSSettings().AuthenticatorOptional {
@@ -85,4 +77,14 @@ func (e *examination) checkRADIUS(clients []*iam.Client) {
 		}
 	}
 	e.reportEach(radiusException, iam.ScopeReadClients, excepted)
+}
+
+func (e *examination) reportDrops(drops map[string][]string) {
+	e.reportEach(radiusUnknownDevice, iam.ScopeReadClients, drops["unknown_address"])
+	e.reportEach(radiusWrongSecret, iam.ScopeReadClients, drops["wrong_secret"])
+	e.reportEach(radiusNoAuthenticator, iam.ScopeReadClients, drops["no_message_authenticator"])
+	e.reportEach(radiusCertificate, iam.ScopeReadClients, drops["wrong_certificate"])
+	e.reportEach(radiusAmbiguous, iam.ScopeReadClients, drops["ambiguous_address"])
+	e.reportEach(radiusClientUnusable, iam.ScopeReadClients, slices.Concat(drops["client_disabled"], drops["no_secret"]))
+	e.reportEach(radiusUnconfirmed, iam.ScopeReadClients, drops[UnconfirmedDisconnect])
 }

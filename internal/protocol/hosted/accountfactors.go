@@ -65,6 +65,9 @@ func (s *Site) factors(ctx context.Context, q *Request, b *iam.Browser, email st
 		}
 	}
 	p.MayHaveCodes = len(all) > 0
+	if len(all) == 0 {
+		p.StoppedByFactor = s.stoppedByFactor(b.UserID)
+	}
 	known, err := s.SignIn.KnownDevices(b.UserID)
 	if err != nil {
 		return p, err
@@ -143,7 +146,7 @@ func (s *Site) showApp(ctx context.Context, q *Request, b *iam.Browser, faults [
 }
 
 func (s *Site) showCodes(q *Request, added accounts.AddedFactor, next string) (*Reply, error) {
-	return s.show(q, &Reply{Index: added.Index}, http.StatusOK, pages.RecoveryCodes{Codes: added.Codes, Next: next})
+	return s.show(q, &Reply{Index: added.Index}, http.StatusOK, pages.RecoveryCodes{Codes: added.Codes, Next: next, StoppedByFactor: s.stoppedByFactor(added.Factor.User)})
 }
 
 // newCodes replaces the recovery codes.

@@ -39,6 +39,9 @@ func (s *Site) Applications(ctx context.Context, q *Request, b *iam.Browser) (*R
 	if _, page.WiFi, err = s.devicePages(b.UserID); err != nil {
 		return nil, err
 	}
+	if page.WithPassword, err = s.ldapApplications(b.UserID); err != nil {
+		return nil, err
+	}
 	for _, app := range all {
 		page.All = append(page.All, pages.Application{Name: app.Client.Name, URL: app.URL, Site: hostOf(app.URL)})
 	}

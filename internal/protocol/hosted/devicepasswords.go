@@ -66,6 +66,7 @@ func (s *Site) groupOpensWiFi(groups []iam.ID) (opens bool, err error) {
 // DevicePasswords lists somebody's device passwords, and creates or revokes one. It also serves the page for Wi-Fi.
 func (s *Site) DevicePasswords(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
 	page, reply := pages.DevicePasswords{Form: stampForm(pages.Form{Action: PathDevicePasswords}, s.Now()), Back: PathAccount, Now: s.Now().Std()}, new(Reply)
+	page.Chosen = q.Query.Get("application")
 	if page.WiFi = q.Path == PathWiFi; page.WiFi {
 		page.Form.Action, page.Back = PathWiFi, PathApplications
 	}

@@ -137,7 +137,7 @@ func (s *Site) finish(ctx context.Context, q *Request, r signin.Request, there b
 		return reply, err
 	}
 	// The codes are shown before the person goes on to wherever that is. The sign-in page leads there.
-	page := pages.RecoveryCodes{Codes: codes, Next: addressOf(q.form(PathLogin))}
+	page := pages.RecoveryCodes{Codes: codes, Next: addressOf(q.form(PathLogin)), StoppedByFactor: s.stoppedByFactor(now.UserID)}
 	if now.Steps != 0 {
 		page.Next = reply.Location
 	}

@@ -22,6 +22,7 @@ type Query struct {
 	// ActorID and TargetID are accepted as well as Actor and Target, if those are names; see ResolveNames.
 	ActorID, TargetID string
 	Result            string
+	User              iam.ID   // whom an entry is about, as its target or in its notes
 	Client            string   // the client_id of the application
 	Request           string   // the id of a request
 	View              View     // what is found by its request id is shown in every view
@@ -48,7 +49,7 @@ type Found struct {
 // narrow tells whether the query asks for anything but a span of the log.
 func (q *Query) narrow() bool {
 	return q.From != 0 || q.To != 0 || len(q.Types) > 0 || q.Actor != "" || q.Target != "" || q.Result != "" || q.Search != "" ||
-		q.Client != "" || q.Request != "" || q.View != ""
+		q.Client != "" || q.Request != "" || q.View != "" || !q.User.IsZero()
 }
 
 // filter returns the query's predicate, which is valid for one walk.
@@ -74,6 +75,8 @@ func (q *Query) fits(e iam.AuditEntry) bool {
 	case q.Target != "" && e.Target != q.Target && (q.TargetID == "" || e.Target != q.TargetID), q.Result != "" && e.Result != q.Result:
 		return false
 	case q.Client != "" && e.Notes.Client != q.Client, q.Request != "" && !hasRequest(e, q.Request):
+		return false
+	case !q.User.IsZero() && e.Notes.User != q.User && e.Target != q.User.String():
 		return false
 	case q.Search == "", q.isNamed(e.Actor), q.isNamed(e.Target), q.isNamed(e.Notes.Client):
 		return true

@@ -29,7 +29,7 @@ const screens = [
 	...["", "/users", "/users?open=new", "/sessions", "/groups", "/groups?open=new", "/providers", "/providers?open=new", "/roles", "/roles?open=new", "/clients", "/clients?open=new", "/webhooks", "/webhooks?open=new", "/scopes"],
 	...["/analytics", "/analytics?span=week", "/audit", "/cluster", "/listeners", "/certificates", "/keys", "/backups?tab=schedule", "/imports", "/settings", "/settings?open=KEYSTONE_REGISTRATION"],
 	...["branding", "mail"].map((tab) => `/settings?tab=${tab}`),
-	...tabs(`/users?open=${cluster.person}`, ["access", "credentials", "sessions", "history"]),
+	...tabs(`/users?open=${cluster.person}`, ["profile", "access", "credentials", "sessions", "history"]),
 	...tabs("/groups?open=Customer care", ["applications", "roles", "managers", "settings", "history"]),
 	...tabs("/clients?open=web-shop", ["scopes", "claims", "sign-in", "tokens", "security", "passkeys", "keycloak", "look", "activity"]),
 	"/clients?open=invoice-service&tab=credentials",
@@ -65,7 +65,7 @@ const tasks = {
 		await page.keyboard.press("Control+k");
 		await page.keyboard.type("ada ok");
 		await page.getByRole("option", { name: "Ada Okafor" }).click();
-		await stopAccess(page, "Lost a device", "End sessions");
+		await stopAccess(page, "Stayed signed in somewhere", "End sessions");
 		await page.getByText("All nodes of this cluster have confirmed the change").waitFor();
 		expect("after", await taken(), "401 401 401");
 		await page.context().close();
@@ -185,6 +185,7 @@ const tasks = {
 		const [first, second] = [await open({ path: "/users?search=clara" }), await open({ path: "/users?search=clara" })];
 		for (const page of [first, second]) {
 			await page.getByRole("link", { name: /Clara Nowak/ }).click();
+			await openTab(page, "Profile");
 			await page.getByLabel("Last name").waitFor();
 		}
 		first.quiet = second.quiet = true; // the refusals are on the browser's console

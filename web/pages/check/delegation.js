@@ -127,7 +127,7 @@ const steps = {
 		await page.goto(`${cluster.url}/console/users?open=${ids.colleague1}&tab=credentials`);
 		await confirm(page, "Create a link to choose a password");
 		await page.locator(".typed-code").first().waitFor();
-		await stopAccess(page, "Lost a device", "End sessions");
+		await stopAccess(page, "Stayed signed in somewhere", "End sessions");
 		await page.getByText("The link that you created has been used or cancelled").waitFor();
 		expect("the codes of a cancelled link", await page.locator(".typed-code").count(), 0);
 		await page.getByRole("button", { name: "Help sign in" }).click();
@@ -155,7 +155,7 @@ const steps = {
 		await page.getByText("1 selected").waitFor();
 		expect("the bulk actions for Grace", await page.getByRole("button", { name: /Invite|End sessions|Disable|Add|Remove/ }).count(), 0);
 		await page.goto(`${cluster.url}/console/users?open=${ids.colleague1}`);
-		await stopAccess(page, "Lost a device", "End sessions", (question) => question.getByText("They are signed out").waitFor());
+		await stopAccess(page, "Stayed signed in somewhere", "End sessions", (question) => question.getByText("They are signed out").waitFor());
 		await page.getByText(/sessions? ended/).waitFor();
 		await page.context().close();
 	},

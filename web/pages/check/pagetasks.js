@@ -8,6 +8,7 @@ export const pageTasks = ({ open, read, create }) => ({
 	async "give somebody an attribute and another confirmed address, and disable them"() {
 		const page = await open({ path: "/users?search=greta" });
 		await page.getByRole("link", { name: /Greta Holm/ }).click();
+		await openTab(page, "Profile");
 		await page.getByLabel("Email", { exact: true }).fill("holm@example.com");
 		await page.getByLabel("The email address is confirmed").check();
 		await page.getByRole("button", { name: "Add an attribute" }).click();

@@ -43,7 +43,7 @@ export async function pictures(browser, cluster, program, folder) {
 	} finally {
 		await trial.stop();
 	}
-	await screen("console-user", `/users?open=${cluster.person}`, "Attributes", { viewport: wide, colorScheme: "dark" });
+	await screen("console-user", `/users?open=${cluster.person}&tab=profile`, "Attributes", { viewport: wide, colorScheme: "dark" });
 	await screen("console-new-client", "/clients?open=new", "What do you want to connect?");
 
 	await create(cluster, "groups", { name: "Team leads" });

@@ -143,10 +143,11 @@ const steps = {
 		await look("setup code", atSite);
 		await open(atSite, "People", "bruno From main cluster");
 		await atSite.getByText("This account comes from the center").waitFor();
+		await openTab(atSite, "Profile");
 		expect("his name is locked", await atSite.getByLabel("Username").isDisabled(), true);
 		expect("his actions", await offered(atSite), "Help sign in, Stop access…");
 		await button(atSite, "Stop access…").click();
-		expect("the ways to stop him", (await atSite.locator(".choices strong").allTextContents()).join(", "), "Lost a device, Must not use this site, Must wait for an administrator");
+		expect("the ways to stop him", (await atSite.locator(".choices strong").allTextContents()).join(", "), "Lost a device, Stayed signed in somewhere, Must not use this site, Must wait for an administrator");
 		await button(atSite, "Cancel").click();
 		await stopAccess(atSite, "Must wait for an administrator", "Lock", (question) => question.getByText("They can no longer sign in").waitFor());
 		await atSite.getByText("bruno is locked").waitFor();

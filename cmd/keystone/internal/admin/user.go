@@ -29,6 +29,7 @@ func userCommand() *cobra.Command {
 		userSwitchCommand("enable", "Enable a disabled user", "Enabled", true),
 		withDryRun(userDeleteCommand()), userLockDownCommand(), userUnlockCommand(), userRolesCommand(), userPasswordCommand(), userInviteCommand(), userUnsentEmailsCommand(),
 		userLockCommand(), userOneTimeCodeCommand(), userApplicationsCommand(), userOffboardCommand(), userPosixCommand(),
+		userLostDeviceCommand(), userRecoverCommand(), userSignInsCommand(),
 		userCredentialsCommand(), userFactorsCommand(), userRemoveFactorCommand(), userResetFactorsCommand(), setupCodeCommand())
 }
 
@@ -162,6 +163,9 @@ func userState(out io.Writer, u api.User) string {
 	}
 	if !u.IsActive {
 		words[0] = "disabled"
+	}
+	if u.Hold == string(iam.HoldLockedDown) {
+		words[0] = cli.Wording(out, words[0], "locked down")
 	}
 	if len(u.SuspendedBy) > 0 && words[0] == "active" {
 		words[0] = "suspended"
@@ -359,9 +363,13 @@ func userUpdateCommand() *cobra.Command {
 
 func userSwitchCommand(use, short, outcome string, active bool) *cobra.Command {
 	return aboutUser(use, short, "  keystone user "+use+" ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+		endsLockDown := active && isLockedDown(ctx, c, ref)
 		u, err := c.UpdateUser(ctx, ref, api.UpdateUserRequest{IsActive: &active})
 		if err != nil {
 			return fmt.Errorf("the user was not changed: %w", err)
+		}
+		if endsLockDown {
+			warnOfOldCredentials(cmd, u.Username)
 		}
 		if cli.Summarize(cmd, "%s %s.", outcome, u.Username) {
 			return nil
@@ -395,6 +403,9 @@ func userLockDownCommand() *cobra.Command {
 			state = "blocked"
 		}
 		cli.Announce(cmd, "Locked down %s, and revoked their sessions and tokens.", ref)
+		if state == "disabled" {
+			cli.Announce(cmd, "The account keeps its password and second factors. To give it back with new ones, run \"keystone user recover %s\".", cli.ShellWord(ref))
+		}
 		return presentLockDown(cmd, done, ref, state)
 	})
 }

@@ -52,7 +52,7 @@ func userResetFactorsCommand() *cobra.Command {
 		}
 		return cli.Present(cmd, done, table.Row{"", ref}, rows)
 	})
-	cmd.Long += "\nUse this for people who have lost their phone and their recovery codes. Verify their identity first. Keystone tells the user about the reset by email.\n" +
+	cmd.Long += "\nFor a lost phone, prefer \"keystone user lost-device\", which also gives a link to people who have only a passkey. Verify their identity first. Keystone tells the user about the reset by email.\n" +
 		"If the user must have a second factor, the command prints a setup code, which they need to set up the next one. Run it again to replace the code."
 	return cmd
 }

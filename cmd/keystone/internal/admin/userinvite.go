@@ -62,10 +62,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 		return fmt.Errorf("the link was not created: %w", err)
 	}
 	cli.Announce(cmd, "Created a one-time link for %s.", link.Username)
-	rows := []table.Row{{"link, shown only once", link.URL}, {"works until", link.ExpiresAt}}
-	if link.Code != "" {
-		rows = append(rows, table.Row{"or type this code", link.Code + " at " + link.CodeURL})
-	}
+	rows := setupLinkRows(link)
 	switch {
 	case link.Delivery == api.DeliveryQueued:
 		rows[0] = table.Row{"email", "waiting to be sent to " + link.SentTo}
@@ -102,6 +99,14 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 		}
 	}
 	return nil
+}
+
+func setupLinkRows(link api.SetupLink) []table.Row {
+	rows := []table.Row{{"link, shown only once", link.URL}, {"works until", link.ExpiresAt}}
+	if link.Code != "" {
+		rows = append(rows, table.Row{"or type this code", link.Code + " at " + link.CodeURL})
+	}
+	return rows
 }
 
 func announcePassOnLink(cmd *cobra.Command, username string) {

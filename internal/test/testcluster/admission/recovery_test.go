@@ -1,114 +1,71 @@
 package admission_test
 
 import (
-	"regexp"
-	"strings"
-	"testing"
+	"slices"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/access"
-	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
-	"github.com/keystone-auth/keystone/internal/test/testssh"
-	"github.com/keystone-auth/keystone/internal/test/testwait"
-	"github.com/keystone-auth/keystone/store"
 )
 
-func TestRecovery(t *testing.T) {
-	testcluster.InParallel(t)
-	e := newEntrance(t)
-	testwait.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(e.Leader().Operator().Role(t.Context(), iam.RoleSupport)) })
-	for name, replace := range map[string]func(*visitor){
-		"link": func(v *visitor) {
-			testcluster.NewBrowser(v.t, v.Cluster).Open(v.setupLink(v.name).URL).Submit("password", "Yet-Another-Phrase-82")
-		},
-		"emailed link": func(v *visitor) {
-			u, _ := v.stored()
-			v.must(v.operator.CreateSetupLink(v.t.Context(), v.name, api.SetupLinkRequest{SendEmail: true}))
-			testcluster.NewBrowser(v.t, v.Cluster).Open(v.mail.LinkTo(v.t, u.Email, "Choose a new password at Keystone")).Submit("password", "Yet-Another-Phrase-82")
-		},
-		"password": func(v *visitor) { v.must(v.operator.SetPassword(v.t.Context(), v.name, "Yet-Another-Phrase-82")) },
-	} {
-		protect := func(v *visitor) { v.protect(v.name, true) }
-		for when, steps := range map[string][]func(*visitor){
-			"at once":            {protect, checkHelpDeskWarning, replace},
-			"after an own reset": {protect, resetOwnPassword, checkHelpDeskWarning, replace},
-			"after an own reset before the protection": {resetOwnPassword, protect, checkHelpDeskWarning, replace},
-		} {
-			t.Run("from the help desk by "+name+" "+when, func(t *testing.T) { checkRecoveryFromHelpDesk(e.newVisitor(t, wayIn{}), steps) })
-		}
-	}
-	for name, require := range map[string]func(*visitor){
-		"role":        func(v *visitor) { v.must(v.operator.SetRoles(v.t.Context(), v.name, []string{"user", "guarded"})) },
-		"application": func(v *visitor) { v.setRules(api.ClientOptions{SecondFactor: api.To(true)}) },
-	} {
-		t.Run("of a factor required by "+name, func(t *testing.T) { checkResetNeedsCode(e.newVisitor(t, wayIn{}), require) })
-	}
+// These are parts of TestHelpDesk. web/pages/check/helpdesk.js tries the same tasks with each kind of account.
+
+func (v *visitor) signInWithPasswordAlone(password string) error {
+	return testcluster.ErrorOf(v.Leader().Client().Login(v.t.Context(), api.TokenRequest{Username: v.name, Password: password}))
 }
 
-func resetOwnPassword(v *visitor) {
-	u, _ := v.stored()
-	v.must(nil, v.node().Client().RequestPasswordReset(v.t.Context(), u.Email))
-	testcluster.NewBrowser(v.t, v.Cluster).Open(v.mail.LinkTo(v.t, u.Email, "Reset your password")).Submit("password", "Chosen-By-Myself-41")
-	if after, _ := v.stored(); after.PasswordHash == u.PasswordHash {
-		v.t.Fatal("the password was not reset")
-	}
-}
-
-func checkHelpDeskWarning(v *visitor) {
-	u, _ := v.stored()
-	v.must(nil, v.Leader().Running().Store().View(func(r *store.Reader) error {
-		if !access.OpenedByHelpDesk(access.Moment{State: r, Now: iam.Now(), Version: access.Latest}, u) {
-			v.t.Errorf("doctor is silent about an account with %d factors", len(r.FactorsOf(u.ID)))
-		}
-		return nil
-	}))
-}
-
-func checkRecoveryFromHelpDesk(v *visitor, steps []func(*visitor)) {
+func checkLostDevice(v *visitor) {
+	ctx := v.t.Context()
 	_, desk := v.supported()
-	link, err := desk.CreateSetupLink(v.t.Context(), v.name, api.SetupLinkRequest{})
-	v.must(nil, err)
-	testcluster.NewBrowser(v.t, v.Cluster).Open(link.URL).Submit("password", nextPassword)
-	tokens, err := v.node().Client().Login(v.t.Context(), api.TokenRequest{Username: v.name, Password: nextPassword})
-	v.must(nil, err)
-	account := v.node().Client().WithToken(tokens.AccessToken)
-	v.must(account.AddSSHKey(v.t.Context(), api.SSHKeyRequest{PublicKey: testssh.NewKey(v.t)}))
-	v.addPasskeyWith(account)
-	for _, step := range steps {
-		step(v)
+	v.addApp()
+	report := func(onDevice ...string) (api.AccountRecovery, error) {
+		return desk.ReportLostDevice(ctx, v.name, api.LostDeviceRequest{OnDevice: onDevice})
 	}
-	u, _ := v.stored()
-	v.must(nil, v.Leader().Running().Store().View(func(r *store.Reader) error {
-		warned := access.OpenedByHelpDesk(access.Moment{State: r, Now: iam.Now(), Version: access.Latest}, u)
-		if keys, factors := len(r.SSHKeysOf(u.ID)), len(r.FactorsOf(u.ID)); keys+factors > 0 || warned {
-			v.t.Errorf("%d SSH keys and %d factors are left; doctor warns: %t", keys, factors, warned)
-		}
-		return nil
-	}))
+	v.refuses("validation_error", testcluster.ErrorOf(report("password", "wallet")))
+	v.must(v.operator.LockUser(ctx, v.name))
+	v.refuses("forbidden", testcluster.ErrorOf(report("password")))
+	v.must(v.operator.UnlockUser(ctx, v.name))
+	v.protect(v.name, true)
+	v.refuses("forbidden", testcluster.ErrorOf(report("password")))
+	v.protect(v.name, false)
+
+	done, err := report("recovery_codes")
+	v.must(nil, err)
+	if len(done.Removed) != 1 || len(done.StillWorking) != 2 || done.SetupLink != nil {
+		v.t.Errorf("the password and the app must stay: %+v", done)
+	}
+	done, err = report("password", "authenticator_app")
+	v.must(nil, err)
+	v.refuses("invalid_grant", v.signInWithPasswordAlone(testcluster.Password))
+	if len(done.StillWorking) != 0 || done.SetupLink == nil || !v.linkWorks(*done.SetupLink) {
+		v.t.Errorf("only a link must work: %+v", done)
+	}
 }
 
-func checkResetNeedsCode(v *visitor, require func(*visitor)) {
-	reset := func() string {
-		done, err := v.operator.ResetUserFactors(v.t.Context(), v.name)
-		if err != nil || done.SetupCode == nil {
-			v.t.Fatalf("no setup code: %v", err)
-		}
-		return done.SetupCode.Code
-	}
+func checkRecovery(v *visitor) {
+	ctx := v.t.Context()
+	_, desk := v.supported()
 	v.addApp()
-	require(v)
-	replaced, code := reset(), reset()
-	if _, err := v.node().Client().Login(v.t.Context(), api.TokenRequest{Username: v.name, Password: testcluster.Password}); err == nil {
-		v.t.Error("the password alone signs in")
+	v.must(v.operator.LockDownUser(ctx, v.name))
+	v.refuses("insufficient_scope", testcluster.ErrorOf(desk.RecoverUser(ctx, v.name, api.RecoverUserRequest{})))
+	done, err := v.operator.RecoverUser(ctx, v.name, api.RecoverUserRequest{})
+	v.must(nil, err)
+	v.refuses("invalid_grant", v.signInWithPasswordAlone(testcluster.Password))
+	v.refuses("conflict", testcluster.ErrorOf(v.operator.RecoverUser(ctx, v.name, api.RecoverUserRequest{})))
+	if len(done.StillWorking) != 0 || done.SetupLink == nil || !v.linkWorks(*done.SetupLink) {
+		v.t.Errorf("only a link must work: %+v", done)
 	}
-	b := v.loginPage().LogIn(v.name)
-	for _, typed := range []string{"", replaced, code} {
-		seed := regexp.MustCompile(`id="secret"[^>]*>([^<]*)<`).FindStringSubmatch(b.Shows(`id="setup_code"`).Page)[1]
-		b.Submit("code", testcluster.CodeAt(v.t, strings.ReplaceAll(seed, " ", ""), 0), "setup_code", typed)
+}
+
+func checkVisibleSignIns(v *visitor) {
+	ctx := v.t.Context()
+	_, desk := v.supported()
+	v.must(nil, v.signInWithPasswordAlone(testcluster.Password))
+	found, err := desk.UserSignIns(ctx, v.name)
+	v.must(nil, err)
+	if len(found.Events) == 0 || slices.ContainsFunc(found.Events, func(e api.AuditEvent) bool { return e.Username != v.name }) {
+		v.t.Errorf("want only this person's sign-ins, got %+v", found.Events)
 	}
-	b.Shows(`id="recovery-codes"`)
-	if u, _ := v.stored(); u.AwaitsFactor {
-		v.t.Error("the account still waits for a factor")
-	}
+	v.protect(v.name, true)
+	v.refuses("forbidden", testcluster.ErrorOf(desk.UserSignIns(ctx, v.name)))
+	v.must(v.operator.UserSignIns(ctx, v.name))
 }

@@ -9,38 +9,43 @@ import { type AuditEvent, told } from "./words";
 
 const mostEvents = 25;
 
+type Filter = { search?: string; actor?: string; target?: string; client_id?: string; view?: "sign_ins" };
+
 // latestEvents returns the newest events that match any of the filters.
-async function latestEvents(filters: { search?: string; actor?: string; target?: string; client_id?: string }[]): Promise<AuditEvent[]> {
-	const pages = await Promise.all(filters.map((filter) => must(call.GET("/api/v1/admin/audit", { params: { query: { ...filter, view: "brief", per_page: mostEvents } } }))));
+async function latestEvents(filters: Filter[]): Promise<AuditEvent[]> {
+	const pages = await Promise.all(filters.map((filter) => must(call.GET("/api/v1/admin/audit", { params: { query: { ...filter, view: filter.view ?? "brief", per_page: mostEvents } } }))));
 	const bySequence = new Map(pages.flatMap(({ events }) => events).map((event) => [event.sequence, event]));
 	return [...bySequence.values()].toSorted((a, b) => b.sequence - a.sequence).slice(0, mostEvents);
 }
 
 // History is what a user, client, group or site did last, and what was done to them.
-export function History({ id, isClient = false }: { id: string; isClient?: boolean }) {
+export function History({ id, isClient = false, signsIn = false }: { id: string; isClient?: boolean; signsIn?: boolean }) {
 	// Unlike the other IDs, a client ID is an ordinary word: a search for "stock" also finds the scope read:stock.
-	const filters = isClient ? [{ actor: id }, { target: id }, { client_id: id }] : [{ search: id }];
+	const filters: Filter[] = isClient ? [{ actor: id }, { target: id }, { client_id: id }] : [{ search: id }];
+	if (isClient || signsIn) {
+		filters.push({ ...filters.at(-1), view: "sign_ins" }); // the brief view leaves out single sign-on
+	}
 	const query = useQuery({ queryKey: ["history", filters], queryFn: () => latestEvents(filters) });
 	return (
 		<Card title="History" aside={<Link href={`/audit?search=${encodeURIComponent(id)}`}>Search the audit log</Link>}>
 			<Loaded query={query} size="10rem">
-				{(events) =>
-					events.length > 0 ? (
-						<ul className="lines">
-							{told(events).map((event) => (
-								<li key={event.sequence}>
-									<span>
-										<Sentence event={event} /> <ResultBadge event={event} />
-									</span>
-									<Time at={event.time} />
-								</li>
-							))}
-						</ul>
-					) : (
-						<p className="quiet">No events to show.</p>
-					)
-				}
+				{(events) => (events.length > 0 ? <EventLines events={events} /> : <p className="quiet">No events to show.</p>)}
 			</Loaded>
 		</Card>
+	);
+}
+
+export function EventLines({ events }: { events: AuditEvent[] }) {
+	return (
+		<ul className="lines">
+			{told(events).map((event) => (
+				<li key={event.sequence}>
+					<span>
+						<Sentence event={event} /> <ResultBadge event={event} />
+					</span>
+					<Time at={event.time} />
+				</li>
+			))}
+		</ul>
 	);
 }

@@ -11,6 +11,7 @@ import { AccessFields, readAccess } from "./access";
 import { Audiences } from "./audiences";
 import type { Client } from "./clients";
 import { type Kind, kinds } from "./kinds";
+import { DeviceFindings } from "./devicefindings";
 import { LastSignIn } from "./lastsignin";
 import { NetworksField, ProtocolFields, readNetworks, readProtocol } from "./protocolfields";
 import { WebsiteFields, readWebsites } from "./proxy";
@@ -152,6 +153,7 @@ function Made({ client, purpose, kind, close }: Created & { kind?: Kind; close: 
 			footer={
 				<>
 					<LastSignIn client={client} waiting />
+					<DeviceFindings client={client} />
 					<div className="buttons">
 						<button type="button" className="primary" onClick={close}>
 							Done

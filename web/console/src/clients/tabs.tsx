@@ -19,6 +19,7 @@ import { ClientClaims } from "./claims";
 import type { Client } from "./clients";
 import { ExplainAccess } from "./explain";
 import { isForPeople, kindOf, usesOAuth } from "./kinds";
+import { DeviceFindings } from "./devicefindings";
 import { LastSignIn } from "./lastsignin";
 import { NetworksField, ProtocolFields, readNetworks, readProtocol } from "./protocolfields";
 import { SAMLSettings } from "./saml";
@@ -41,6 +42,7 @@ export function ConnectTab({ client }: { client: Editable<Client> }) {
 	return (
 		<>
 			<LastSignIn client={row} />
+			<DeviceFindings client={row} />
 			<div className="columns">
 				<Card title="How to connect">
 					<Snippets client={row} />

@@ -11,7 +11,7 @@ import { Picker } from "../ui/picker";
 import { verifyAction } from "./addresses";
 import { inviteAction, isNewcomer } from "./links";
 import { readUser } from "./page";
-import { type User, nameOf } from "./users";
+import { type User, isLockedDown, nameOf } from "./users";
 
 export const pathOf = ({ id }: User) => ({ params: { path: { id } } });
 export const setActive = (user: User, active: boolean) => must(call.PATCH("/api/v1/admin/users/{id}", { ...pathOf(user), body: { is_active: active } }));
@@ -49,11 +49,11 @@ export function bulkActions(selected: User[]): (Action | false)[] {
 	];
 }
 
-// As on a user's page, only disabled ones can be deleted.
+// As on a user's page, only disabled ones can be deleted. Locked-down accounts are recovered one by one.
 function bulkStates(selected: User[]): (Action | false)[] {
 	const disabled = selected.filter((user) => !user.is_active);
 	return [
-		disabled.length > 0 && forAllowed(selected, "enable_user", (users, names) => ({ label: "Enable", icon: UserCheck, question: `Let ${names} sign in again?`, run: () => eachRow(users, nameOf, "Enabled", (user) => setActive(user, true)) })),
+		disabled.length > 0 && forAllowed(selected.filter((user) => !isLockedDown(user)), "enable_user", (users, names) => ({ label: "Enable", icon: UserCheck, question: `Let ${names} sign in again?`, run: () => eachRow(users, nameOf, "Enabled", (user) => setActive(user, true)) })),
 		disabled.length < selected.length
 			? forAllowed(selected, "disable_user", (users, names) => ({ label: "Disable", icon: UserX, danger: true, question: `Disable ${names}?`, loss: { ...each(users), change: { is_active: false } }, run: () => eachRow(users, nameOf, "Disabled", (user) => setActive(user, false)) }))
 			: forAllowed(selected, "delete_user", (users, names) => ({ label: "Delete", icon: Trash2, danger: true, question: `Delete ${names} for good?`, run: () => eachRow(users, nameOf, "Deleted", deleteUser) })),

@@ -15,7 +15,7 @@ export const liftBlock = (id: string) => must(call.DELETE("/api/v1/admin/users/{
 export const liftAction = (user: User): Action => ({
 	label: "Lift block",
 	icon: UserCheck,
-	question: `Allow ${nameOf(user)} to sign in at this site again?`,
+	question: `Allow ${nameOf(user)} to sign in at this site again? Their password and second factors will work again, so replace those first if the account was stolen.`,
 	run: async () => <Receipt effective={(await liftBlock(user.id)).effective}>The block is lifted.</Receipt>,
 });
 

@@ -15,7 +15,7 @@ import { SSHCredentials } from "./ssh";
 import { SetupCodeNote, setupCodeAction } from "./block";
 import { oneTimeCodeAction } from "./helpdesk";
 import { linkAction } from "./links";
-import { type User, nameOf } from "./users";
+import { type User, directoryOf, nameOf } from "./users";
 
 export const Temporary = ({ checked }: { checked?: boolean }) => (
 	<Check label="The user must choose another password at sign-in" name="must_change_password" defaultChecked={checked} />
@@ -110,7 +110,7 @@ function Password({ user }: { user: User }) {
 			return <Note tone="good">The link no longer works.</Note>;
 		},
 	};
-	const directory = user.owner?.match(/^ldap:(.*)/)?.[1];
+	const directory = directoryOf(user);
 	const linked = user.setup_link_expires_at;
 	return (
 		<Card title="Password">
@@ -132,7 +132,7 @@ function Password({ user }: { user: User }) {
 
 const kinds: Record<string, string> = { totp: "Authenticator app", passkey: "Passkey", email: "Codes by email", sms: "Codes by SMS", recovery_codes: "Recovery codes" };
 
-export const removeFactorsAction = (user: User): Action => ({
+const removeFactorsAction = (user: User): Action => ({
 	label: "Remove all second factors",
 	icon: Smartphone,
 	danger: true,
@@ -143,6 +143,7 @@ export const removeFactorsAction = (user: User): Action => ({
 		return (
 			<>
 				<Receipt effective={effective}>{nameOf(user)} no longer has a second factor.{!code && " They can set up a new one on their account page, under Security."}</Receipt>
+				{user.no_password && !directoryOf(user) && <Note tone="warn">{nameOf(user)} has no password. Unless they sign in through an identity provider, they now need a link to choose one.</Note>}
 				{code && <SetupCodeNote user={user} {...code} />}
 			</>
 		);

@@ -71,7 +71,7 @@ function Preview({ user }: { user: User }) {
 }
 
 const joined = (names: string[]) => names.join(", ") || "none";
-const titleOf = ({ title, name }: Schemas["Credential"]) => (name ? `${title} (${name})` : title);
+export const titleOf = ({ title, name }: Schemas["Credential"]) => (name ? `${title} (${name})` : title);
 
 function Ended({ of }: { of: Schemas["Offboarding"] }) {
 	const ownSessions = of.applications.filter((app) => !app.follows_sign_out).map((app) => app.name);

@@ -45,8 +45,15 @@ export const linkAction = (user: User): Action => ({
 	run: async (entered) => <LinkWhileValid link={await issueLink(user, entered)} />,
 });
 
+// linkBeforeCodeAction is for somebody without a password, to whom a one-time code alone is of no use. Using the link would cancel the code.
+export const linkBeforeCodeAction = (user: User): Action => ({
+	...linkAction(user),
+	label: "Create the link first",
+	question: `A one-time code works only with a password, and ${nameOf(user)} has none. Give them this link to choose one. When they have done so, reload this page and choose “Left the phone at home” again. Their passkeys keep working.`,
+});
+
 // LinkWhileValid stops showing a link once it is used, replaced, or cancelled by another action such as removing the person's second factors.
-function LinkWhileValid({ link }: { link: Issued }) {
+export function LinkWhileValid({ link }: { link: Issued }) {
 	const { data, isFetchedAfterMount, isSuccess } = api.useQuery("get", "/api/v1/admin/users/{id}", { params: { path: { id: link.user.id } } }, { refetchOnMount: "always" });
 	const isCurrent = Math.abs(Date.parse(data?.setup_link_expires_at ?? "") - Date.parse(link.expires_at)) < 1000;
 	if (isFetchedAfterMount && isSuccess && !isCurrent) {

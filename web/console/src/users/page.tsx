@@ -16,7 +16,8 @@ import { Credentials } from "./credentials";
 import { Profile } from "./profile";
 import { UserSessions } from "./sessions";
 import { UserActions } from "./situations";
-import { State, type User, nameOf } from "./users";
+import { Summary } from "./summary";
+import { State, type User, isLockedDown, nameOf } from "./users";
 
 export const readUser = (id: string) => versioned(call.GET("/api/v1/admin/users/{id}", { params: { path: { id } } }));
 
@@ -52,14 +53,16 @@ export function UserPage({ id, close }: { id: string; close: () => void }) {
 									The help desk can't change the account of {nameOf(user)}, because this person {user.protected_because}. Ask an administrator.
 								</Note>
 							)}
+							{isLockedDown(user) && <Note tone="warn">This account may be stolen, so nobody can sign in. A thief may still have its password and second factors. An administrator replaces them by recovering the account.</Note>}
 							<UserActions user={user} close={close} />
 							<Tabs
 								tabs={[
+									["summary", "Summary", <Summary key="summary" user={user} />],
 									["profile", "Profile", <Profile key="profile" user={editable} />],
 									["access", "Access", <UserAccess key="access" user={editable} />],
 									["credentials", "Credentials", <Fragment key="credentials"><Credentials user={editable} /><UserSites user={user} /></Fragment>],
 									["sessions", "Sessions", <UserSessions key="sessions" user={user} />],
-									may("read:audit") && ["history", "History", <History key="history" id={user.id} />],
+									may("read:audit") && ["history", "History", <History key="history" id={user.id} signsIn />],
 								]}
 							/>
 						</>

@@ -43,7 +43,7 @@ export function Profile({ user }: { user: Editable<User> }) {
 							["Groups", <Badges key="groups" names={row.groups} empty="none" />],
 							["Roles", <Badges key="roles" names={row.roles} empty="none" />],
 							["New email", row.pending_email && `${row.pending_email} (not confirmed yet)`],
-							["Status", row.hold && `${row.hold === "locked_down" ? "Locked down" : "Disabled"} until an administrator enables the account`],
+							["Status", row.hold && (row.hold === "locked_down" ? "Locked down until an administrator recovers the account" : "Disabled until an administrator enables the account")],
 							["Expires", row.expires_at && expiry(row.expires_at)],
 							["Created", exactly(row.created_at)],
 							["ID", row.id],

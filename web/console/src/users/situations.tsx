@@ -5,39 +5,45 @@ import { AfterLockDown } from "../apikeys/made";
 import { useSite } from "../sites/origin";
 import { type Action, Actions } from "../ui/actions";
 import { Field } from "../ui/form";
-import type { Menu } from "../ui/menu";
+import type { Choice, Menu } from "../ui/menu";
 import { Note, Receipt } from "../ui/state";
 import { counted, exactly, localTime } from "../ui/time";
 import { deleteUser, endSessions, pathOf, setActive } from "./actions";
 import { blockAction, liftAction, setupCodeAction } from "./block";
-import { canSignIn, removeFactorsAction, setPasswordAction } from "./credentials";
+import { canSignIn, setPasswordAction } from "./credentials";
 import { lockAction, offboardAction, oneTimeCodeAction } from "./helpdesk";
-import { isNewcomer, linkAction } from "./links";
+import { isNewcomer, linkAction, linkBeforeCodeAction } from "./links";
+import { lostDeviceAction, recoverAction, useCredentials } from "./recovery";
 import { UnconfirmedApplications, UnconfirmedDevices } from "./unconfirmed";
-import { type User, isLocked, nameOf } from "./users";
+import { type User, directoryOf, isLocked, isLockedDown, nameOf } from "./users";
 
 // UserActions are the two buttons on a person's page. An account that is stopped also has a button that undoes this.
 export function UserActions({ user, close }: { user: User; close: () => void }) {
 	const atSite = Boolean(useSite() || user.fed);
-	const undo = [!user.fed && (!user.is_active || Boolean(user.suspended_by?.includes("import"))) && allows(user, "enable_user") && enableAction(user), Boolean(user.blocked) && allows(user, "unblock_user") && liftAction(user)];
-	return <Actions actions={undo} menus={[helpSignIn(user), stopAccess(user, atSite, close)]} />;
+	const hasProvider = useCredentials(user).data?.credentials.some(({ type }) => type === "connected_account");
+	const onlyPasskeys = Boolean(user.no_password) && !directoryOf(user) && !hasProvider;
+	const isStopped = !user.is_active || Boolean(user.suspended_by?.includes("import"));
+	const wayBack = isLockedDown(user) ? allows(user, "set_password") && recoverAction(user) : enableAction(user);
+	const undo = [!user.fed && isStopped && allows(user, "enable_user") && wayBack, Boolean(user.blocked) && allows(user, "unblock_user") && liftAction(user)];
+	return <Actions actions={undo} menus={[helpSignIn(user, onlyPasskeys), stopAccess(user, atSite, close)]} />;
 }
 
-function helpSignIn(user: User): Menu {
+const lostDevice = (user: User): Choice => ({ situation: "Lost a device", about: "Remove what was on the phone or laptop, and get them back in.", action: lostDeviceAction(user) });
+
+function helpSignIn(user: User, onlyPasskeys: boolean): Menu {
 	const may = (action: string) => canSignIn(user) && allows(user, action);
-	const ownPassword = !user.owner?.startsWith("ldap:");
+	const ownPassword = !directoryOf(user);
 	return {
 		label: "Help sign in",
 		icon: LifeBuoy,
 		choices: [
 			isLocked(user) && allows(user, "unlock_user") && { situation: "Is locked out", about: "Unlock the account now.", action: unlockAction(user) },
 			ownPassword && may("create_setup_link") && { situation: isNewcomer(user) ? "Needs an invitation" : "Forgot the password", about: "Create a link with which they choose a password.", action: linkAction(user) },
-			user.has_second_factor
-				? may("remove_factors") && { situation: "Lost the phone", about: "Remove all second factors, so that they can set up a new one.", action: removeFactorsAction(user) }
-				: may("end_sessions") && { situation: "Lost the phone", about: "They have no second factor to replace. End all sessions.", action: endSessionsAction(user) },
-			user.has_second_factor && may("create_one_time_code") && { situation: "Left the phone at home", about: "Create a code that replaces the second factor once.", action: oneTimeCodeAction(user) },
+			may("end_sessions") && lostDevice(user),
+			user.has_second_factor && may("create_one_time_code") && { situation: "Left the phone at home", about: "Create a code that replaces the second factor once.", action: onlyPasskeys ? linkBeforeCodeAction(user) : oneTimeCodeAction(user) },
 			user.needs_setup_code && may("create_setup_code") && { situation: "Is asked for a setup code", about: "Create the code for setting up a second factor.", action: setupCodeAction(user) },
 			ownPassword && may("set_password") && { situation: "Can't open a link", about: "Set a password, and pass it on yourself.", action: setPasswordAction(user), rare: true },
+			!user.fed && isLockedDown(user) && allows(user, "enable_user") && { situation: "Was locked down by mistake", about: "Enable the account with its old credentials.", action: enableUnchangedAction(user), rare: true },
 		],
 	};
 }
@@ -52,13 +58,14 @@ function stopAccess(user: User, atSite: boolean, close: () => void): Menu {
 		icon: Ban,
 		danger: true,
 		choices: [
-			may("end_sessions") && { situation: "Lost a device", about: "End all sessions. They can sign in again.", action: endSessionsAction(user) },
+			may("end_sessions") && lostDevice(user),
+			may("end_sessions") && { situation: "Stayed signed in somewhere", about: "End all sessions. Their password and second factors keep working.", action: endSessionsAction(user) },
 			atSite && !user.blocked && may("block_user") && { situation: "Must not use this site", about: "Block the account here, whatever the main cluster says.", action: blockAction(user) },
 			localAndActive && may("disable_user") && { situation: "Away for now", about: "Disable the account. Its groups and roles stay.", action: disableAction(user) },
 			local && may("offboard_user") && { situation: "Has left", about: "Off-board: remove groups, roles and credentials for good.", action: offboardAction(user) },
 			onlyDisables("offboard_user") && { situation: "Has left", about: "Disable the account, and ask an administrator to off-board them.", action: disableAction(user) },
 			localAndActive && may("administer_user") && { situation: "Leaves on a date", about: "Let the account expire then.", action: expireAction(user) },
-			local && may("lock_down_user") && { situation: "Account may be stolen", about: "Lock down: revoke everything that a thief could use.", action: lockDownAction(user) },
+			local && may("lock_down_user") && { situation: "Account may be stolen", about: "Lock down: keep everybody out until you recover the account.", action: lockDownAction(user) },
 			onlyDisables("lock_down_user") && { situation: "Account may be stolen", about: "Disable the account, and ask an administrator to lock it down.", action: disableAction(user) },
 			local && !user.is_active && may("delete_user") && { situation: "Account is no longer needed", about: "Delete the account for good.", action: deleteAction(user, close) },
 			user.is_active && user.locked_by !== "administrator" && may("lock_user") && { situation: "Must wait for an administrator", about: "Lock the account. The help desk can't unlock it.", action: lockAction(user), rare: true },
@@ -85,11 +92,18 @@ const unlockAction = (user: User): Action => ({
 const enableAction = (user: User): Action => ({
 	label: "Enable",
 	icon: UserCheck,
-	question: `Let ${nameOf(user)} sign in again?`,
+	question: `Let ${nameOf(user)} sign in again? Any password and second factors that the account has will work again.`,
 	run: async () => {
 		await setActive(user, true);
 		return <Note tone="good">{nameOf(user)} can sign in again.</Note>;
 	},
+});
+
+const enableUnchangedAction = (user: User): Action => ({
+	...enableAction(user),
+	label: "Enable with the old credentials",
+	danger: true,
+	question: `The password and second factors of ${nameOf(user)} will work again, also for anybody who has stolen them. Go on only if you are sure that nobody has.`,
 });
 
 const endSessionsAction = (user: User): Action => ({
@@ -131,7 +145,7 @@ const lockDownAction = (user: User): Action => ({
 	danger: true,
 	question: `Lock down ${nameOf(user)}? Keystone disables the account, and revokes all its sessions, tokens and keys.`,
 	loss: { kind: "user", name: user.id, action: "lock_down" },
-	consequences: ["The invitations, reset links and API keys that they created for others are revoked, and so are the passwords that they reset.", "Enabling the account again restores nothing that was revoked."],
+	consequences: ["The invitations, reset links and API keys that they created for others are revoked, and so are the passwords that they reset.", "Their password and second factors stay, but open nothing during the lock-down. Recovering the account replaces them."],
 	run: async () => {
 		const ended = await must(call.POST("/api/v1/admin/users/{id}/lock-down", pathOf(user)));
 		return (

@@ -128,12 +128,17 @@ function UserList({ close }: { close: () => void }) {
 
 export const isLocked = (user: User) => Boolean(user.locked_until && Date.parse(user.locked_until) > Date.now());
 
+export const isLockedDown = (user: User) => user.hold === "locked_down";
+
+// directoryOf names the LDAP directory that checks the password, if one does.
+export const directoryOf = (user: User) => user.owner?.match(/^ldap:(.*)/)?.[1];
+
 export function State({ user }: { user: User }) {
 	if (user.blocked) {
 		return <Badge tone="bad">Blocked</Badge>;
 	}
 	if (!user.is_active) {
-		return <Badge tone="bad">Disabled</Badge>;
+		return <Badge tone="bad">{isLockedDown(user) ? "Locked down" : "Disabled"}</Badge>;
 	}
 	if (user.suspended_by?.length) {
 		return <Badge tone="bad">Suspended</Badge>;

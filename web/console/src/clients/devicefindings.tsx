@@ -1,0 +1,17 @@
+import { api } from "../api/client";
+import { Note } from "../ui/state";
+import type { Client } from "./clients";
+
+// DeviceFindings shows what `keystone doctor` knows about an application's devices. Their dropped packets are not in the audit log.
+export function DeviceFindings({ client }: { client: Client }) {
+	const query = api.useQuery("get", "/api/v1/admin/clients/{id}/findings", { params: { path: { id: client.client_id } } }, { enabled: Boolean(client.protocol), refetchInterval: 10_000 });
+	return query.data?.findings.map(({ code, summary, subjects, remedy, command }) => (
+		<Note key={code} tone="warn">
+			<p>
+				<strong>{summary}</strong> {subjects?.join(", ")}
+			</p>
+			<p>{remedy}</p>
+			{command && <code>{command.replace("CLIENT_ID", client.client_id)}</code>}
+		</Note>
+	));
+}
