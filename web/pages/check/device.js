@@ -34,6 +34,15 @@ export async function openDevice(browser, url) {
 		await page.goto(address);
 	}
 
+	// "Busy" is neither an admission nor a refusal, so the person does what that page says.
+	async function submitPassword(password, button) {
+		for (let tries = 0; tries === 0 || (await shows("text=Keystone is busy")); tries++) {
+			expect("the node has time for a password", tries < 10, true);
+			await page.fill("#password", password);
+			await submit(button);
+		}
+	}
+
 	async function setUpApp(account, setupCode = "") {
 		account.app = await page.locator("#secret").textContent();
 		await page.fill("#code", appCode(account.app));
@@ -69,8 +78,7 @@ export async function openDevice(browser, url) {
 				account.passkey = (await storedPasskey()) ?? account.passkey; // with its new counter
 			} else {
 				await page.fill("#username", account.username);
-				await page.fill("#password", account.password);
-				await submit("#login-submit");
+				await submitPassword(account.password, "#login-submit");
 				await passSecondFactor(account, codes);
 			}
 			return (await page.request.get(`${url}/account`, { maxRedirects: 0 })).status() === 200;
@@ -80,8 +88,7 @@ export async function openDevice(browser, url) {
 		async useLink(account, link, password) {
 			await openAfresh(link);
 			if (password) {
-				await page.fill("#password", password);
-				await submit("#setup-submit");
+				await submitPassword(password, "#setup-submit");
 				account.password = password;
 			} else {
 				await submit("#setup-passkey");

@@ -21,7 +21,9 @@ const browser = await launch();
 let directory, cluster, radiusPort, device;
 let admin, desk; // their consoles
 
-const newPassword = () => `Other-horse-7-${randomBytes(4).toString("hex")}`;
+let passwordsChosen = 0;
+
+const newPassword = () => `Other-horse-${++passwordsChosen}`;
 const read = async (path) => (await fetch(`${cluster.url}/api/v1/admin/${path}`, { headers: { Authorization: `Bearer ${cluster.admin.token}` } })).json();
 const shown = (page, label) => page.getByLabel(label, { exact: true }).textContent();
 const admitted = async (account, codes) => expect("the owner signs in", await device.signsIn(account, codes), true);

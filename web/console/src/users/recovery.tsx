@@ -58,7 +58,7 @@ function OnDevice({ user }: { user: User }) {
 		<Loaded query={useCredentials(user)} size="6rem">
 			{({ credentials }) => (
 				<>
-					<FieldGroup legend="What was on the device?" name="device" hint={mayRemove ? "If you are not sure, select it. Anything else keeps working." : "You can only sign this account out. To remove credentials, ask an administrator, or use the account page if the account is yours."}>
+					<FieldGroup legend="What was on the device?" name="device" hint={mayRemove ? "If you are not sure, select it." : "You can only sign this account out. To remove credentials, ask an administrator, or use the account page if the account is yours."}>
 						{(!user.no_password || passwordPlace(user, credentials)) && <Check label="Saved password" {...box("password")} />}
 						{credentials
 							.filter(({ type }) => outlastSignOut.includes(type))
