@@ -38,7 +38,7 @@ export interface Screen {
 // The router, the sidebar and the search come from this table.
 export const screens: Screen[] = [
 	{ path: "/", title: "Home", area: "Home", scopes: ["read:cluster"], component: Overview, also: "overview dashboard start status" },
-	{ path: "/users", title: "Users", area: "People", scopes: ["read:users"], component: Users, also: "people accounts members employees invite register disable unlock reset password second factors mfa 2fa passkeys" },
+	{ path: "/users", title: "All people", area: "People", scopes: ["read:users"], component: Users, also: "users accounts members employees invite register disable unlock reset password second factors mfa 2fa passkeys" },
 	{ path: "/imports", title: "Imports", area: "People", scopes: ["read:import"], component: Imports, also: "migration upload file csv excel ldif htpasswd keycloak auth0 postgresql" },
 	{ path: "/groups", title: "Groups", area: "Groups and roles", scopes: ["read:roles"], component: Groups, also: "teams departments members nesting managers invitations visitors access requests" },
 	{ path: "/roles", title: "Roles", area: "Groups and roles", scopes: ["read:roles"], component: Roles, also: "rights access permissions" },

@@ -86,7 +86,7 @@ const tasks = {
 		await page.getByRole("link", { name: "storekeeper" }).waitFor();
 
 		await page.getByRole("link", { name: "People", exact: true }).click();
-		await page.getByRole("button", { name: "New user" }).click();
+		await page.getByRole("button", { name: "New person" }).click();
 		await page.getByLabel("Email", { exact: true }).fill("olga@example.com");
 		await page.getByLabel("Yes, mark the address as confirmed").check();
 		await page.getByLabel("With a password that you give them").check();
@@ -95,9 +95,9 @@ const tasks = {
 		await page.getByLabel("Username").fill(part);
 		expect("the generated password contains the username", (await proposal.inputValue()).includes(part), false);
 		await page.getByLabel("Username").fill("olga");
-		await page.getByLabel("The user must choose another password").uncheck();
+		await page.getByLabel("The person must choose another password").uncheck();
 		await page.getByRole("checkbox", { name: "storekeeper" }).check();
-		await page.getByRole("button", { name: "Create user" }).click();
+		await page.getByRole("button", { name: "Create person" }).click();
 		const secret = await page.locator("code").textContent(); // the form has a field of the same name
 		const me = await fetch(`${cluster.url}/api/v1/users/me`, { headers: { Authorization: `Bearer ${await logIn(cluster, "olga", secret)}` } });
 		const olga = await me.json();
@@ -142,8 +142,8 @@ const tasks = {
 		const page = await open({ path: "/audit" });
 		await page.getByLabel("Person, client, IP address or request").fill("hugo@example.com");
 		await page.getByText("hugo could not sign in").first().waitFor();
-		await page.getByText("created the user hugo").waitFor();
-		await page.getByText("created the user ada").waitFor({ state: "detached" });
+		await page.getByText("created the account hugo").waitFor();
+		await page.getByText("created the account ada").waitFor({ state: "detached" });
 		await page.context().close();
 	},
 
@@ -442,7 +442,7 @@ const tasks = {
 		await page.getByLabel("Password", { exact: true }).waitFor();
 		await page.waitForLoadState();
 		await signIn(page, cluster.admin.username, cluster.admin.password);
-		await page.getByRole("heading", { name: /^Users/ }).waitFor();
+		await page.getByRole("heading", { name: /^People/ }).waitFor();
 		await page.context().close();
 		cluster.admin.token = await logIn(cluster, cluster.admin.username, cluster.admin.password);
 	},

@@ -80,12 +80,12 @@ const steps = {
 		await page.getByRole("button", { name: "Import", exact: true }).click();
 		await page.getByText("The file was imported").waitFor();
 		await go(page, "People");
-		await page.getByRole("heading", { name: "Users 31" }).waitFor();
+		await page.getByRole("heading", { name: "People 31" }).waitFor();
 	},
 
 	async "invite one on her page, and two from the list"() {
 		await page.getByRole("searchbox").fill("okafor");
-		await page.getByRole("heading", { name: "Users 10" }).waitFor();
+		await page.getByRole("heading", { name: "People 10" }).waitFor();
 		await page.getByLabel("Select Bruno Okafor").check();
 		await page.getByLabel("Select Clara Okafor").check();
 		await confirm(page, "Invite", (question) => question.getByText("no mail server is set up").waitFor());

@@ -38,7 +38,7 @@ export const listTasks = ({ open, read, create }) => ({
 		await page.getByText("23 people removed").waitFor();
 
 		await page.goto(new URL("/console/audit?search=picker10", page.url()).href);
-		for (const row of ["added picker10 to Seasonal Staff", "removed picker10 from Seasonal Staff", /changed the user picker10 ?: email confirmation/]) {
+		for (const row of ["added picker10 to Seasonal Staff", "removed picker10 from Seasonal Staff", /changed the account picker10 ?: email confirmation/]) {
 			await page.getByRole("link", { name: row }).waitFor();
 		}
 		await look(page, "audit rows");

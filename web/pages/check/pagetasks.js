@@ -19,7 +19,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		await page.getByText("Greta Holm is disabled").waitFor();
 		const [user] = (await read("/api/v1/admin/users?search=greta")).users;
 		expect("her account", `${user.email} ${user.is_verified} ${user.attributes.policy} ${user.is_active}`, "holm@example.com true readonly, audit false");
-		await page.getByRole("link", { name: "Back to users" }).click();
+		await page.getByRole("link", { name: "Back to people" }).click();
 		expect("the search", await page.getByRole("searchbox").inputValue(), "greta");
 		await page.context().close();
 	},
@@ -29,7 +29,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		await page.getByLabel("Username").fill("intern");
 		await page.getByRole("checkbox", { name: "Berlin office" }).check();
 		await page.getByLabel("Account expiry date").fill("2099-01-31T17:00");
-		await page.getByRole("button", { name: "Create user" }).click();
+		await page.getByRole("button", { name: "Create person" }).click();
 		await page.getByRole("img", { name: "QR code" }).waitFor();
 		await examine(page, "invited");
 		const intern = async () => (await read("/api/v1/admin/users?search=intern")).users[0];
@@ -90,7 +90,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		expect("who has it", users.map((user) => `${user.username} ${user.roles.toSorted()}`).join("; "), "nora team-200,user; mateo team-200,user");
 		await page.getByLabel("Any role").fill("team-200");
 		await page.getByLabel("Any role").press("Enter");
-		await page.getByRole("heading", { name: "Users 2" }).waitFor();
+		await page.getByRole("heading", { name: "People 2" }).waitFor();
 
 		await page.goto(new URL("/console/roles?search=team-20", page.url()).href);
 		page.quiet = true; // the refusal is on the browser's console

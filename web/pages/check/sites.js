@@ -87,7 +87,7 @@ const steps = {
 		await look("add", atCenter);
 		await atCenter.getByLabel("The site shows the same fingerprint").check();
 		await button(atCenter, "Add the site").click();
-		feed = await saved(atCenter, "Download users to send to the site");
+		feed = await saved(atCenter, "Download people to send to the site");
 		centerFingerprint = await fingerprintOf(atCenter, "main cluster");
 		await card(atCenter, "What the site gets").getByText("7 days").waitFor();
 		await look("first feed", atCenter);
@@ -138,7 +138,7 @@ const steps = {
 		await atSite.getByLabel("Setup code", { exact: true }).waitFor();
 		await confirm(atSite, "Set a password");
 		await atSite.getByText("david has a site password").waitFor();
-		await atSite.getByLabel("The user must choose another password").uncheck();
+		await atSite.getByLabel("The person must choose another password").uncheck();
 		await save(atSite);
 		await look("setup code", atSite);
 		await open(atSite, "People", "bruno From main cluster");
@@ -198,7 +198,7 @@ const steps = {
 		await confirm(atCenter, "Replace the key");
 		await atCenter.getByText("The key was replaced").waitFor();
 		await open(atCenter, "Sites", "ship7");
-		await upload(atSite, "Import a feed", await saved(atCenter, "Download updated users for the site"));
+		await upload(atSite, "Import a feed", await saved(atCenter, "Download updated people for the site"));
 		await atSite.getByText("added 0, changed 1 and removed 0 records").waitFor();
 		await refused(atSite, "comes from another cluster, or from before the main cluster changed its key", () => upload(atSite, "Import a feed", feed));
 		await button(atSite, "Cancel").click();

@@ -37,8 +37,8 @@ export function Analytics() {
 							<Chart label="Sign-ins over time" series={["Signed in", "Failed"]} points={series(analytics, logins)} />
 						</section>
 						<div className="columns">
-							<One title="Active users" about={(most) => `Peak: ${most} per ${analytics.step}`} most analytics={analytics} of={(point) => point.active_users} />
-							<One title="Tokens issued" about={(all) => `${all} to users`} analytics={analytics} of={(point) => point.tokens_issued} />
+							<One title="Active people" about={(most) => `Peak: ${most} per ${analytics.step}`} most analytics={analytics} of={(point) => point.active_users} />
+							<One title="Tokens issued" about={(all) => `${all} to people`} analytics={analytics} of={(point) => point.tokens_issued} />
 						</div>
 						<Numbers {...analytics} />
 					</>
@@ -78,7 +78,7 @@ function Numbers(analytics: Analytics) {
 			<table>
 				<thead>
 					<tr>
-						{[analytics.step === "hour" ? "Hour" : "Day (UTC)", "Signed in", "Failed", "Active users", "Tokens"].map((name) => (
+						{[analytics.step === "hour" ? "Hour" : "Day (UTC)", "Signed in", "Failed", "Active people", "Tokens"].map((name) => (
 							<th key={name} scope="col">
 								{name}
 							</th>

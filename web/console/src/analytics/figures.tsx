@@ -10,7 +10,7 @@ export function Figures() {
 				const disabled = stats.users - stats.active_users;
 				return (
 					<dl className="card figures">
-						<Figure name="Users" value={stats.users} more={disabled ? `${count.format(disabled)} disabled` : "all active"} />
+						<Figure name="People" value={stats.users} more={disabled ? `${count.format(disabled)} disabled` : "all active"} />
 						<Figure name="Sessions" value={stats.sessions} more="open now" />
 						<Figure name="Applications" value={stats.clients} more={`${count.format(stats.scopes)} scopes`} />
 						<Figure name="Token revocations" value={stats.revocations} more="stored until the revoked tokens expire" />

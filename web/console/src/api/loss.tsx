@@ -33,7 +33,7 @@ function afterGracePeriod(later: Schemas["AccessLoss"]["after_grace_period"]): s
 	return [`The deadline for setting up a second factor would be ${exactly(later.at)}`, `At that time, Keystone would end the sessions that were started without a second factor${keys}`, missing];
 }
 
-const entries: Record<string, string> = { client: "clients", group: "groups", role: "roles", scope: "scopes", user: "users" };
+const entries: Record<string, string> = { client: "clients", group: "groups", role: "roles", scope: "scopes", user: "people" };
 
 // described is empty if nobody is affected.
 function described(loss: Schemas["AccessLoss"], kind: string): string {

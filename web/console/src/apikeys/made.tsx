@@ -5,7 +5,7 @@ import { Time } from "../ui/time";
 
 type Credential = Schemas["Credential"];
 
-const unnamed: Record<string, string> = { user: "a user", client: "a client", operator: "the operator", deleted: "a deleted user or client" };
+const unnamed: Record<string, string> = { user: "a person", client: "a client", operator: "the operator", deleted: "a deleted person or client" };
 
 export const partyName = (party: Credential["owner"]) => party.name ?? unnamed[party.kind] ?? party.kind;
 

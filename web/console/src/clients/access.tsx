@@ -89,7 +89,7 @@ export function Report({ id }: { id: string }) {
 							))}
 						</ul>
 					) : (
-						<p className="quiet">{query.hasNextPage ? "Nobody among the users checked so far." : "Nobody."}</p>
+						<p className="quiet">{query.hasNextPage ? "Nobody among the people checked so far." : "Nobody."}</p>
 					)
 				}
 			</Loaded>

@@ -10,7 +10,7 @@ import { Badges, Loaded, Note } from "../ui/state";
 // wayOf says how somebody comes to what an application allows: "Backend → Engineering → role developer".
 export const wayOf = ({ groups, role }: Schemas["AccessPath"]) => [...groups, ...(role ? [`role ${role}`] : [])].join(" → ");
 
-const destinations: Record<string, string> = { access_token: "Access token", id_token: "ID token", userinfo: "Userinfo", saml: "SAML attributes", linux: "The user's Linux account", ldap: "LDAP entry", radius: "RADIUS attributes", ssh: "SSH keys and certificates" };
+const destinations: Record<string, string> = { access_token: "Access token", id_token: "ID token", userinfo: "Userinfo", saml: "SAML attributes", linux: "The person's Linux account", ldap: "LDAP entry", radius: "RADIUS attributes", ssh: "SSH keys and certificates" };
 
 // ExplainCard is on the page of a user or of a client, and asks for the other one.
 export function ExplainCard(known: { user?: string; client?: string }) {

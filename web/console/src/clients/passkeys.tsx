@@ -53,7 +53,7 @@ export default function ClientPasskeys({ client }: { client: Editable<Client> })
 			{(row) => (
 				<>
 					<Note tone="warn">
-						<p>An app that you list here can request any user's passkey and sign in as that user. You therefore need all administrative scopes to add an app. If an app signs people in through the system browser, you don't need to list it.</p>
+						<p>An app that you list here can request any person's passkey and sign in as that person. You therefore need all administrative scopes to add an app. If an app signs people in through the system browser, you don't need to list it.</p>
 					</Note>
 					<AppLines
 						legend="Android apps"

@@ -159,7 +159,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 				<>
 					<Lines label="Assertion consumer service (ACS)" name="redirect_uris" values={saml.redirect_uris} hint="People return here after signing in. One address per line." />
 					<InsecureRedirects checked={saml.allow_insecure_redirects} />
-					<Select label="Name ID" name="name_id" options={nameIDs} defaultValue={saml.name_id} hint="The application identifies users by this value. If you change this setting, the application may treat existing users as new users." />
+					<Select label="Name ID" name="name_id" options={nameIDs} defaultValue={saml.name_id} hint="The application identifies people by this value. If you change this setting, the application may treat existing accounts as new ones." />
 					<Pairs
 						legend="Attributes"
 						name="attributes"

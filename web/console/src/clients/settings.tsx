@@ -42,12 +42,12 @@ export const grantTypes: { value: Client["grant_types"][number]; label: string; 
 	{ value: "refresh_token", label: "Refresh token", about: "People stay signed in after their access token expires." },
 	{ value: "client_credentials", label: "Client credentials", about: "The client gets tokens in its own name." },
 	{ value: "urn:ietf:params:oauth:grant-type:device_code", label: "Device code", about: "For TVs and command-line tools. People confirm the sign-in in a separate browser." },
-	{ value: "urn:ietf:params:oauth:grant-type:token-exchange", label: "Token exchange", about: "A service calls another service on behalf of a user." },
+	{ value: "urn:ietf:params:oauth:grant-type:token-exchange", label: "Token exchange", about: "A service calls another service on behalf of a person." },
 	{ value: "password", label: "Password", about: "The application sees people's passwords. Use this only for older programs." },
 ];
 
 export function InsecureRedirects({ checked }: { checked?: boolean | null }) {
-	return <Check label="Allow http:// addresses" name="allow_insecure_redirects" defaultChecked={checked ?? false} hint="Traffic to http:// addresses is not encrypted. An attacker who reads that traffic can impersonate the application's users." />;
+	return <Check label="Allow http:// addresses" name="allow_insecure_redirects" defaultChecked={checked ?? false} hint="Traffic to http:// addresses is not encrypted. An attacker who reads that traffic can impersonate people at this application." />;
 }
 
 export function OpenPaths({ paths }: { paths?: string[] | null }) {

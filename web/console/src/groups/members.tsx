@@ -81,7 +81,7 @@ export function Members({ group }: { group: Group }) {
 		run: () => changeMembers(group.id, { remove: marked.map(({ id }) => id) }).finally(() => choose([])),
 	};
 	return (
-		<Card title="Members" aside={<Link href={`/users?group=${encodeURIComponent(group.name)}`}>Show in the list of users</Link>}>
+		<Card title="Members" aside={<Link href={`/users?group=${encodeURIComponent(group.name)}`}>Show in the list of people</Link>}>
 			{group.provider && <Note>The identity provider {group.provider} decides who is a member. A person's membership is updated each time they sign in.</Note>}
 			{changes && <Actions actions={[allows(group, "add_members") && add, marked.length > 0 && remove]} />}
 			<input type="search" className="short" aria-label="Search members" placeholder="Search members" value={text} onChange={(event) => setText(event.target.value)} />

@@ -63,7 +63,7 @@ export function Imports() {
 					) : (
 						<div className="card">
 							<Empty title="Nothing has been imported yet">
-								<p>Use the command line to import larger files, or to import users, roles and clients from PostgreSQL.</p>
+								<p>Use the command line to import larger files, or to import people, roles and clients from PostgreSQL.</p>
 								<Snippet label="On the command line" text="keystone import --help" />
 							</Empty>
 						</div>

@@ -8,7 +8,7 @@ import { Lifetime, LinkTable } from "../users/links";
 export const inviteImported = (id: string): Action => ({
 	label: "Invite the imported people",
 	icon: Link2,
-	question: "Create an invitation link for each imported person who can't sign in yet. People who already have a link are skipped. To print or email invitations, select the people on the Users page instead.",
+	question: "Create an invitation link for each imported person who can't sign in yet. People who already have a link are skipped. To print or email invitations, select the people on the People page instead.",
 	fields: <Lifetime invitation />,
 	run: async (entered) => {
 		const links: Schemas["ImportInvitation"][] = [];

@@ -133,7 +133,7 @@ function Outcome({ report }: { report: Schemas["ImportFileReport"] }) {
 	}
 	return report.finished ? (
 		<Note tone="good">
-			The file was imported. {report.without_password > 0 ? <Link href="/users?state=no-password">Select and invite the people who have no password</Link> : <Link href="/users">Show the users</Link>}
+			The file was imported. {report.without_password > 0 ? <Link href="/users?state=no-password">Select and invite the people who have no password</Link> : <Link href="/users">Show the people</Link>}
 		</Note>
 	) : (
 		<Note tone="warn">The import stopped before the end of the file. Choose “Continue” to import the rest.</Note>

@@ -15,7 +15,7 @@ const thisSite: [string, string] = ["See this site", "/sites"];
 
 // places are where in the console a finding is dealt with. For the others there is a command, or the manual.
 const places: Record<string, [label: string, path: string]> = {
-	addresses_unverified: ["See the users", "/users?state=unconfirmed"],
+	addresses_unverified: ["See the people", "/users?state=unconfirmed"],
 	admin_without_second_factor: ["Require a second factor for the administrators' role", "/roles?search=admin"],
 	api_keys_suspended: ["Review the API keys", "/backups"],
 	backup_missing: ["Make a backup", "/backups"],
@@ -29,7 +29,7 @@ const places: Record<string, [label: string, path: string]> = {
 	damaged_data: cluster,
 	device_passwords_suspended: ["Review the device passwords", "/backups"],
 	disk_low: cluster,
-	emails_unsent: ["See the users", "/users"],
+	emails_unsent: ["See the people", "/users"],
 	feed_ending: thisSite,
 	feed_expired: thisSite,
 	import_at_brake: ["See the imports", "/imports"],

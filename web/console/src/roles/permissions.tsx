@@ -14,15 +14,15 @@ interface Choice {
 
 // These scopes of Keystone are stored only once a role or a client has them.
 const unused: Record<string, string> = {
-	"read:users": "See users and their sessions",
-	"write:users": "Create users and change their profiles",
+	"read:users": "See people and their sessions",
+	"write:users": "Create people and change their profiles",
 	"read:clients": "See clients",
 	"write:clients": "Create and change clients",
 	"read:roles": "See roles and groups",
 	"write:roles": "Create and change roles and groups",
 	"read:scopes": "See scopes",
 	"write:scopes": "Create and change scopes",
-	"read:tokens": "Introspect other users' and clients' tokens",
+	"read:tokens": "Introspect other people's and clients' tokens",
 	"read:audit": "Read the audit log",
 	"read:keys": "See signing keys",
 	"read:cluster": "See the cluster and its settings",

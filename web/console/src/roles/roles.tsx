@@ -107,7 +107,7 @@ function RoleSheet({ id, close }: { id: string; close: () => void }) {
 				{(start) => (
 					<>
 						<p>
-							{start.row.user_count === 0 ? "Nobody has this role yet. To assign the role, open the page of a user or a group." : <Link href={`/users?role=${encodeURIComponent(start.row.name)}`}>{people(start.row.user_count)} with this role</Link>}
+							{start.row.user_count === 0 ? "Nobody has this role yet. To assign the role, open the page of a person or a group." : <Link href={`/users?role=${encodeURIComponent(start.row.name)}`}>{people(start.row.user_count)} with this role</Link>}
 						</p>
 						{start.row.fed || !may("write:roles") ? <RoleFacts role={start.row} /> : <EditRole start={start} close={close} />}
 					</>

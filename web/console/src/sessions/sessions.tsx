@@ -81,7 +81,7 @@ function Table({ sessions, chosen, choose }: TableProps) {
 		<table aria-label="Sessions">
 			<thead>
 				<tr>
-					<th scope="col">User</th>
+					<th scope="col">Person</th>
 					<th scope="col" className="wide">
 						Program
 					</th>

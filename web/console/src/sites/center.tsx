@@ -43,7 +43,7 @@ const columns: Column<Site>[] = [
 export const importReport: Action = {
 	label: "Import a report",
 	icon: Upload,
-	question: "A report is a status file from a remote site. It says how recent the site's copy of users and applications is, and which users the site has blocked. The report also contains the site's audit log. Importing a report does not change any account.",
+	question: "A report is a status file from a remote site. It says how recent the site's copy of people and applications is, and which people the site has blocked. The report also contains the site's audit log. Importing a report does not change any account.",
 	fields: <FileField label="Report file" />,
 	run: async (entered) => {
 		const site = await must(call.POST("/api/v1/admin/site-reports", { body: { content: await contentOf(entered) } }));
@@ -143,7 +143,7 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 			<div className="card">
 				<Empty title="There are no sites yet">
 					<p className="measure">
-						A site is a separate cluster, for example on a ship or in a shop, where people can sign in even if it is offline for days. You choose which users and applications the site gets. Your main cluster sends them to the site in updates called feeds, over the network or as files.
+						A site is a separate cluster, for example on a ship or in a shop, where people can sign in even if it is offline for days. You choose which people and applications the site gets. Your main cluster sends them to the site in updates called feeds, over the network or as files.
 					</p>
 					{manages && (
 						<div className="buttons">

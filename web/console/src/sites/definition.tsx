@@ -42,7 +42,7 @@ export function SelectedFields({ chosen }: { chosen?: Selected }) {
 	return (
 		<>
 			<Picker legend="Groups" name="groups" source={groupSource} chosen={chosen?.groups} hint="Members of these groups get an account at the site. The accounts of Keystone administrators are never copied to a site." />
-			<Picker legend="Roles" name="roles" source={roleSource} chosen={chosen?.roles} hint="Users with one of these roles also get an account at the site." />
+			<Picker legend="Roles" name="roles" source={roleSource} chosen={chosen?.roles} hint="People with one of these roles also get an account at the site." />
 			<Picker legend="Applications" name="clients" source={clientSource} chosen={chosen?.clients} hint="Applications are sent without their secrets. The site creates its own secrets." />
 			<details open={Boolean(chosen?.admin_groups.length)}>
 				<summary>Administrators of the site</summary>
@@ -75,7 +75,7 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 				<Field label="Extra days offline in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="If the site can't reach you at all, two of its administrators can agree to keep it working after its data has expired. They need no code from you. Enter the maximum number of extra days, or 0 to forbid this." />
 			</div>
 			<Check label="Don't send password hashes to the site" name="no_passwords" defaultChecked={limits?.no_passwords} hint="Without the hashes, people's usual passwords don't work at the site. They need a passkey, or a separate password that they set at the site." />
-			<Check label="Send all of each user's roles and groups to the site" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, the site gets only some roles and groups: the ones selected here, and the ones that the site's applications need." />
+			<Check label="Send all of each person's roles and groups to the site" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, the site gets only some roles and groups: the ones selected here, and the ones that the site's applications need." />
 			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="Enter the settings that should differ between the site and this cluster. Write one per line, as NAME=VALUE." />
 		</>
 	);

@@ -23,7 +23,7 @@ export function Enrollment() {
 	const [joined, setJoined] = useState<Feed>();
 	const again = !joined && query.data && hasJoined(query.data);
 	return (
-		<Page list="Sites" title={again ? "Join a main cluster again" : "Make this cluster a remote site"} about="A site keeps its own accounts, keys and sessions, and gets additional users and applications from the center (your main cluster).">
+		<Page list="Sites" title={again ? "Join a main cluster again" : "Make this cluster a remote site"} about="A site keeps its own accounts, keys and sessions, and gets additional people and applications from the center (your main cluster).">
 			{joined ? (
 				<Outcome>
 					<Note tone="good">
@@ -53,7 +53,7 @@ function Request({ made }: { made: boolean }) {
 	const query = useQuery({ queryKey: ["site request"], queryFn: () => must(call.POST("/api/v1/admin/center/request")), enabled: asked, staleTime: "static", gcTime: 0 });
 	return (
 		<Card title="1. Send a request to the main cluster">
-			<p>Send the request to an administrator of the center (your main cluster). The request contains no secrets. That administrator adds your site, and sends you a file with users and applications, called a feed.</p>
+			<p>Send the request to an administrator of the center (your main cluster). The request contains no secrets. That administrator adds your site, and sends you a file with people and applications, called a feed.</p>
 			{asked ? (
 				<Loaded query={query} size="12rem">
 					{({ request, fingerprint }) => (
@@ -109,7 +109,7 @@ function Join({ done }: { done: (feed: Feed) => void }) {
 						send={(entered) => must(call.POST("/api/v1/admin/center/feed", { body: { content: checked.content, fingerprint: entered.text("fingerprint"), offline: entered.checked("offline") } }))}
 					>
 						<Field label="Fingerprint that the main cluster's administrator gave you" name="fingerprint" required pattern=".*\S.*" hint="Don't copy the fingerprint shown above. That fingerprint comes from the feed file, and the file could be forged." />
-						<Check label="This site can't reach the main cluster over the network" name="offline" hint="You then carry files by hand: updates of users and applications (feeds) to this site, and status reports back to the main cluster. You can turn on automatic sync later." />
+						<Check label="This site can't reach the main cluster over the network" name="offline" hint="You then carry files by hand: updates of people and applications (feeds) to this site, and status reports back to the main cluster. You can turn on automatic sync later." />
 						<p>After this cluster joins, people can no longer register here, and the main cluster's password rules apply. If a local account has the same name as an account from the main cluster, Keystone renames the local account.</p>
 					</Form>
 				</Outcome>

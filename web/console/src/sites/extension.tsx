@@ -17,7 +17,7 @@ const hour = 3600;
 export const extensionCode = (site: Schemas["Site"]): Action => ({
 	label: "Create a code to extend offline use",
 	icon: CalendarPlus,
-	question: `With this code, ${site.name} can keep using its current feed (its copy of users and applications) past the expiry date. The code works once, and you can read it out over the phone.`,
+	question: `With this code, ${site.name} can keep using its current feed (its copy of people and applications) past the expiry date. The code works once, and you can read it out over the phone.`,
 	fields: <Field label="Days" name="days" type="number" min={1} step={1} hint={`Leave it empty for the maximum of ${duration(site.max_extension)}.`} autoFocus />,
 	run: async (entered) => {
 		const body = { duration: Number(entered.text("days")) * 24 * hour };
@@ -25,7 +25,7 @@ export const extensionCode = (site: Schemas["Site"]): Action => ({
 		return (
 			<Note tone="good">
 				<p>
-					With this code, {site.name} can use its current copy of users and applications for another {duration(made.duration)}. An administrator of the site enters the code on the Sites page, or runs: keystone site extend
+					With this code, {site.name} can use its current copy of people and applications for another {duration(made.duration)}. An administrator of the site enters the code on the Sites page, or runs: keystone site extend
 				</p>
 				<Secret text={made.code} label="Extension code" />
 				<Revocations made={made} />
@@ -76,10 +76,10 @@ const emergency = ({ emergency_extension: seconds, emergency_requested_by: first
 	label: first ? "Confirm the emergency extension" : "Request an emergency extension",
 	icon: Siren,
 	danger: true,
-	question: `Keep using this site's expired copy of users and applications for another ${duration(seconds)}? Users from your main cluster can then sign in here again, even if they were disabled there after the copy was made. Two administrators of this site must confirm. You can use an emergency extension only once for each copy.`,
+	question: `Keep using this site's expired copy of people and applications for another ${duration(seconds)}? Users from your main cluster can then sign in here again, even if they were disabled there after the copy was made. Two administrators of this site must confirm. You can use an emergency extension only once for each copy.`,
 	run: async () => {
 		const status = await must(call.POST("/api/v1/admin/center/emergency-extension"));
-		return status.extensions.emergency_used ? extended(status) : <Note>You have asked to keep using this site's expired copy of users and applications. Within one hour, a second administrator must sign in and confirm the extension on this page.</Note>;
+		return status.extensions.emergency_used ? extended(status) : <Note>You have asked to keep using this site's expired copy of people and applications. Within one hour, a second administrator must sign in and confirm the extension on this page.</Note>;
 	},
 });
 
@@ -91,11 +91,11 @@ export function Extensions({ status, manages }: { status: Status; manages: boole
 	const without = (used: boolean) => (used ? "Already used. You can get another extension after the main cluster next updates this site" : "Turned off by the main cluster");
 	return (
 		<Card title="Extend this site's offline use">
-			<p>This site's copy of users and applications expires unless the main cluster updates it. To postpone the expiry, get an extension code from the main cluster's administrator. An emergency extension needs no code, but two administrators of this site must agree.</p>
+			<p>This site's copy of people and applications expires unless the main cluster updates it. To postpone the expiry, get an extension code from the main cluster's administrator. An emergency extension needs no code, but two administrators of this site must agree.</p>
 			<Facts
 				facts={[
 					["Extension code", takesCode ? `Up to ${duration(left.max_extension)}` : without(left.code_used)],
-					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}. Available only after this site's copy of users and applications has expired` : without(left.emergency_used)],
+					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}. Available only after this site's copy of people and applications has expired` : without(left.emergency_used)],
 					["Requested by", left.emergency_requested_by],
 				]}
 			/>
@@ -109,7 +109,7 @@ export const blockByName: Action = {
 	label: "Block somebody",
 	icon: Ban,
 	danger: true,
-	question: "Sign a user out, and block them from signing in at this site? Updates from your main cluster do not lift the block.",
+	question: "Sign a person out, and block them from signing in at this site? Updates from your main cluster do not lift the block.",
 	fields: (
 		<>
 			<Field label="Username, email address or ID" name="user" required autoFocus />

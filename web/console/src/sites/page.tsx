@@ -85,7 +85,7 @@ function Concerns({ site }: { site: Site }) {
 }
 
 const downloadFeed = (site: Site): Action => ({
-	label: site.deadline ? "Download updated users for the site" : "Download users to send to the site",
+	label: site.deadline ? "Download updated people for the site" : "Download people to send to the site",
 	icon: Download,
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/feed", pathOf(site.id)));
@@ -113,7 +113,7 @@ const resume = (site: Site): Action => ({
 	label: "Resume",
 	icon: CirclePlay,
 	question: `Send updates (feeds) to ${site.name} again? Keystone paused the updates because this cluster was restored from a backup. If access was revoked after the backup was made, revoke it again first. If the site was retired after the backup was made, retire it again instead of resuming.`,
-	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} will now receive updates of users and applications from this cluster.</Receipt>,
+	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} will now receive updates of people and applications from this cluster.</Receipt>,
 });
 
 const retire = (site: Site): Action => ({
@@ -135,7 +135,7 @@ const retire = (site: Site): Action => ({
 		const admitsUntil = deadline && Date.parse(deadline) > Date.now() && exactly(deadline);
 		return (
 			<Note tone={admitsUntil ? "warn" : "good"}>
-				{site.name} is retired. {admitsUntil && `If the site is offline, this cluster's users may still be able to sign in there until ${admitsUntil}.`}
+				{site.name} is retired. {admitsUntil && `If the site is offline, this cluster's people may still be able to sign in there until ${admitsUntil}.`}
 			</Note>
 		);
 	},
@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">The feed is the site's copy of users and applications. If you revoke a person's access here, the person can still sign in at the site until the site gets a new feed or its current feed expires. A revocation is pending until the site reports that it has arrived. The dates of the site's data come from the site's reports too.</p>
+				<p className="hint">The feed is the site's copy of people and applications. If you revoke a person's access here, the person can still sign in at the site until the site gets a new feed or its current feed expires. A revocation is pending until the site reports that it has arrived. The dates of the site's data come from the site's reports too.</p>
 			</Card>
 			<Card title="What the site gets">
 				<Facts
@@ -164,7 +164,7 @@ function Overview({ site }: { site: Site }) {
 						["Profile", site.profile],
 						["Groups", <Badges key="groups" names={site.groups} empty="none" />],
 						["Roles", <Badges key="roles" names={site.roles} empty="none" />],
-						["Other roles", site.all_roles && "The site gets all roles and groups of its users"],
+						["Other roles", site.all_roles && "The site gets all roles and groups of its people"],
 						["Applications", <Badges key="clients" names={site.clients} empty="none" />],
 						["Password hashes", site.no_passwords ? "No" : "Yes"],
 						["Maximum time without an update", duration(site.max_age)],

@@ -10,7 +10,7 @@ export function PreviewFacts({ preview }: { preview: Preview }) {
 	const some = (who: Schemas["SomePeople"], meaning: string) => who.count > 0 && <SomePeople who={who} meaning={meaning} />;
 	return (
 		<>
-			{preview.people.count === 0 && <Note tone="warn">The site would get no users.</Note>}
+			{preview.people.count === 0 && <Note tone="warn">The site would get no people.</Note>}
 			{preview.losses.map((text) => (
 				<Note key={text} tone="warn">
 					{text}.

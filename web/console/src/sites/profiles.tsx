@@ -67,7 +67,7 @@ export function NewProfile() {
 		address.set({ id }, true);
 	};
 	return (
-		<Page list="Sites" title="Create a profile" about="A profile says which users, applications and settings several remote sites get. It has no effect until you assign it to a site.">
+		<Page list="Sites" title="Create a profile" about="A profile says which people, applications and settings several remote sites get. It has no effect until you assign it to a site.">
 			<Card title="What sites with this profile get">
 				<Form submit="Create the profile" send={create}>
 					<ProfileFields />

@@ -123,7 +123,7 @@ function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<
 						</Form>
 					</Outcome>
 				) : (
-					<p className="quiet">Choose Preview to see which users and applications the site would get. After that, you can {site ? "save" : "add the site"}.</p>
+					<p className="quiet">Choose Preview to see which people and applications the site would get. After that, you can {site ? "save" : "add the site"}.</p>
 				)}
 			</Card>
 		</div>

@@ -17,12 +17,12 @@ import type { Status } from "./origin";
 import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
 
 const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
-	applying: ["plain", "This site is importing its first feed.", "A feed is a copy of users and applications from your main cluster. These users can sign in here when the import has finished."],
-	valid: ["good", "The feed is valid.", "This site gets its users and applications from your main cluster, in a copy called the feed. Users from the main cluster can sign in here until the feed expires."],
-	ending: ["warn", "This site needs an update from your main cluster.", "This site gets its users and applications from your main cluster, in a copy called the feed. The current feed is more than halfway to its expiry date. Import a new feed before that date, or users from the main cluster won't be able to sign in here."],
-	expired: ["bad", "The feed has expired.", "The feed is this site's copy of users and applications from your main cluster. These users can't sign in here until you import a new feed, or extend this site's offline use below. Local accounts keep working."],
-	clock_behind: ["bad", "This site's clock is behind.", "Users from your main cluster can't sign in here until you correct the clock. According to this clock, the last update from the main cluster was created in the future."],
-	retired: ["bad", "The main cluster has retired this site.", "The users and applications that came from the main cluster have been deleted here. Accounts that were created at this site keep working."],
+	applying: ["plain", "This site is importing its first feed.", "A feed is a copy of people and applications from your main cluster. These people can sign in here when the import has finished."],
+	valid: ["good", "The feed is valid.", "This site gets its people and applications from your main cluster, in a copy called the feed. People from the main cluster can sign in here until the feed expires."],
+	ending: ["warn", "This site needs an update from your main cluster.", "This site gets its people and applications from your main cluster, in a copy called the feed. The current feed is more than halfway to its expiry date. Import a new feed before that date, or people from the main cluster won't be able to sign in here."],
+	expired: ["bad", "The feed has expired.", "The feed is this site's copy of people and applications from your main cluster. These people can't sign in here until you import a new feed, or extend this site's offline use below. Local accounts keep working."],
+	clock_behind: ["bad", "This site's clock is behind.", "People from your main cluster can't sign in here until you correct the clock. According to this clock, the last update from the main cluster was created in the future."],
+	retired: ["bad", "The main cluster has retired this site.", "The people and applications that came from the main cluster have been deleted here. Accounts that were created at this site keep working."],
 };
 
 // ThisSite is how this cluster stands with its center.
@@ -40,7 +40,7 @@ export function ThisSite({ status }: { status: Status }) {
 			</Note>
 			{status.restored && (
 				<Note tone="warn">
-					<strong>This site was restored from a backup.</strong> Its users and applications may be out of date, so import a new feed file from your main cluster. If you blocked people after the backup was made, block them again.
+					<strong>This site was restored from a backup.</strong> Its people and applications may be out of date, so import a new feed file from your main cluster. If you blocked people after the backup was made, block them again.
 				</Note>
 			)}
 			{status.clients_without_secret.length > 0 && <AwaitingSecrets clients={status.clients_without_secret} />}
@@ -66,10 +66,10 @@ export function ThisSite({ status }: { status: Status }) {
 
 export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 	if (feed.retired && !feed.repeated) {
-		return <Note tone="warn">The final feed was imported, so this site is retired. The users and applications that came from the main cluster have been deleted here. Only accounts that were created at this site can sign in.</Note>;
+		return <Note tone="warn">The final feed was imported, so this site is retired. The people and applications that came from the main cluster have been deleted here. Only accounts that were created at this site can sign in.</Note>;
 	}
 	return feed.repeated ? (
-		<Note>This site has already imported this copy of users and applications. Nothing was changed.</Note>
+		<Note>This site has already imported this copy of people and applications. Nothing was changed.</Note>
 	) : (
 		<Note tone="good">
 			The feed was imported. It added {count.format(feed.added)}, changed {count.format(feed.changed)} and removed {counted(feed.removed, "record")} (people, applications, groups, roles and scopes). The feed contains {people(feed.people)} and is valid until {exactly(feed.valid_until)}.
@@ -81,7 +81,7 @@ const importFeed: Action = {
 	label: "Import a feed",
 	icon: Upload,
 	question: "Get the feed file from an administrator of the center (your main cluster). In the main cluster's console, the administrator can download the file from this site's page. The administrator can also run: keystone site feed",
-	fields: <FileField label="Feed file" hint="The file from your main cluster with this site's users and applications. Keystone refuses a file that is damaged, outdated or meant for another site." />,
+	fields: <FileField label="Feed file" hint="The file from your main cluster with this site's people and applications. Keystone refuses a file that is damaged, outdated or meant for another site." />,
 	run: async (entered) => {
 		const feed = await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }));
 		forget(); // a token from after the deadline opens almost nothing
@@ -112,14 +112,14 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 	const change: Action = {
 		label: status.link ? "Change the URL for syncing" : "Sync with the main cluster automatically",
 		icon: Link2,
-		question: "This site fetches updates of users and applications (feeds) from this URL, and sends its status reports to the same URL.",
+		question: "This site fetches updates of people and applications (feeds) from this URL, and sends its status reports to the same URL.",
 		fields: <Field label="URL of the main cluster" name="link" type="url" required defaultValue={status.link || status.center_url} autoFocus />,
-		run: async (entered) => <Note tone="good">This site now fetches updates of users and applications from {(await setLink(entered.text("link"))).link}.</Note>,
+		run: async (entered) => <Note tone="good">This site now fetches updates of people and applications from {(await setLink(entered.text("link"))).link}.</Note>,
 	};
 	const turnOff: Action = {
 		label: "Stop syncing with the main cluster",
 		icon: Link2Off,
-		question: "Stop fetching updates of users and applications from your main cluster? You must then import each update as a file. People whose access was revoked can still sign in here until you do so, or until this site's copy of users expires.",
+		question: "Stop fetching updates of people and applications from your main cluster? You must then import each update as a file. People whose access was revoked can still sign in here until you do so, or until this site's copy of people expires.",
 		run: async () => {
 			await setLink("");
 			return <Note tone="good">This site no longer syncs with the main cluster. From now on, transfer data updates (feeds) and status reports as files.</Note>;

@@ -18,7 +18,7 @@ import { linkAction } from "./links";
 import { type User, directoryOf, nameOf } from "./users";
 
 export const Temporary = ({ checked }: { checked?: boolean }) => (
-	<Check label="The user must choose another password at sign-in" name="must_change_password" defaultChecked={checked} />
+	<Check label="The person must choose another password at sign-in" name="must_change_password" defaultChecked={checked} />
 );
 
 export const Expiry = ({ at }: { at?: string | null }) => (

@@ -61,7 +61,7 @@ export function NewUser({ close }: { close: () => void }) {
 	const address = useAddress();
 	return made ? (
 		<Sheet
-			title="User created"
+			title="Person created"
 			close={close}
 			footer={
 				<div className="buttons">
@@ -77,8 +77,8 @@ export function NewUser({ close }: { close: () => void }) {
 			{made.access}
 		</Sheet>
 	) : (
-		<Sheet title="New user" close={close}>
-			<Form submit="Create user" cancel={close} send={create} done={setMade}>
+		<Sheet title="New person" close={close}>
+			<Form submit="Create person" cancel={close} send={create} done={setMade}>
 				<NewUserFields />
 			</Form>
 		</Sheet>
@@ -112,7 +112,7 @@ function NewUserFields() {
 			)}
 			<Field label="Username" name="username" required hint="No spaces. The person signs in with this name." value={username ?? email.split("@")[0]} onChange={(event) => setUsername(event.target.value)} />
 			{administers && (
-				<FieldGroup legend="How the user first signs in" name="entry">
+				<FieldGroup legend="How the person first signs in" name="entry">
 					<Check type="radio" name="entry" value="link" label="With an invitation" hint="You get a link that lets the person choose a password or a passkey." checked={invited} onChange={() => invite(true)} />
 					<Check type="radio" name="entry" value="password" label="With a password that you give them" checked={!invited} onChange={() => invite(false)} />
 				</FieldGroup>

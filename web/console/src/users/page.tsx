@@ -29,7 +29,7 @@ export function UserPage({ id, close }: { id: string; close: () => void }) {
 	const may = useMay();
 	const user = query.data?.row;
 	return (
-		<Page list="Users" title={user ? nameOf(user) : "User"} face={<Face name={user ? nameOf(user) : ""} large />} about={user && <About user={user} />}>
+		<Page list="People" title={user ? nameOf(user) : "Person"} face={<Face name={user ? nameOf(user) : ""} large />} about={user && <About user={user} />}>
 			<Loaded query={query} size="30rem">
 				{({ row: user, version }) => {
 					const editable: Editable<User> = {
@@ -47,7 +47,7 @@ export function UserPage({ id, close }: { id: string; close: () => void }) {
 					};
 					return (
 						<>
-							{user.fed && <FedNote what="account" path={`/users?open=${user.id}`}>At this remote site, you can block the user and end their sessions. You can also manage the password and second factors that they use here.</FedNote>}
+							{user.fed && <FedNote what="account" path={`/users?open=${user.id}`}>At this remote site, you can block the person and end their sessions. You can also manage the password and second factors that they use here.</FedNote>}
 							{may("support:users") && !may("admin:users") && user.protected_because && (
 								<Note tone="warn">
 									The help desk can't change the account of {nameOf(user)}, because this person {user.protected_because}. Ask an administrator.

@@ -15,7 +15,7 @@ const changeAction = (user: User): Action => ({
 	question: "Check whether your Linux hosts already use the new name, UID or GID. If they do, this person gets access to the matching files and sudo rules. The person's existing files keep the old UID and GID. A new name also changes the home directory.",
 	fields: (
 		<>
-			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. You can't use a name that another user has or once had." />
+			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. You can't use a name that another person has or once had." />
 			<Field label="User number (uid)" name="uid_number" type="number" min={1000} defaultValue={user.uid_number} required />
 			<Field label="Primary group number (gid)" name="gid_number" type="number" min={1000} defaultValue={user.gid_number} required hint="If you enter the GID of a Keystone group, the person must also be a member of that group. Otherwise their primary group is the default group, keystone-users." />
 		</>

@@ -6,7 +6,7 @@ export function UnconfirmedDevices({ devices }: { devices?: Schemas["Unconfirmed
 	if (!devices?.length) return null;
 	return (
 		<Note tone="warn">
-			<p>These RADIUS devices have not confirmed that they disconnected the user. End the user's connections on the devices yourself.</p>
+			<p>These RADIUS devices have not confirmed that they disconnected the person. End the person's connections on the devices yourself.</p>
 			<ul>
 				{devices.map(({ client_id, address, station, reason }) => (
 					<li key={[client_id, address, station, reason].join()}>{`${[client_id, address, station].filter(Boolean).join(" · ") || "Unknown device"}: ${reason}`}</li>

@@ -76,13 +76,13 @@ function UserList({ close }: { close: () => void }) {
 	const create = may("write:users") && (
 		<button type="button" className="primary" onClick={() => address.set({ open: "new" })}>
 			<UserPlus aria-hidden />
-			New user
+			New person
 		</button>
 	);
 	return (
 		<>
 			<List
-				title="Users"
+				title="People"
 				search="Name or email"
 				filters={[
 					{
@@ -119,7 +119,7 @@ function UserList({ close }: { close: () => void }) {
 					</div>
 				}
 				bulk={(may("admin:users") || may("support:users")) && { read: readPage, name: nameOf, actions: bulkActions }}
-				empty={<Empty title="There are no users yet">{create}</Empty>}
+				empty={<Empty title="There are no people yet">{create}</Empty>}
 			/>
 			{address.get("open") === "new" && may("write:users") && <NewUser close={close} />}
 		</>

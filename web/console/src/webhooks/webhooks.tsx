@@ -54,7 +54,7 @@ export function Webhooks() {
 				action={create}
 				empty={
 					<Empty title="There are no webhooks yet">
-						<p>A webhook tells another server what happens in Keystone, such as new users or failed sign-ins.</p>
+						<p>A webhook tells another server what happens in Keystone, such as new people or failed sign-ins.</p>
 						{create}
 					</Empty>
 				}
