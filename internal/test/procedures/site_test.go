@@ -113,7 +113,14 @@ func (s *site) untilDone(m *machine, line, done string) {
 // awaitHealthy waits until exactly the site's machines vote, at their present addresses and with equal data.
 func (s *site) awaitHealthy() {
 	s.t.Helper()
-	operator := testprocess.Dial(s.t, "unix:"+s.machines[0].path("keystone-data/keystone.sock"))
+	for _, m := range s.machines { // each node learns by itself that another one is back
+		s.awaitHealthyAt(m)
+	}
+}
+
+func (s *site) awaitHealthyAt(asked *machine) {
+	s.t.Helper()
+	operator := testprocess.Dial(s.t, "unix:"+asked.path("keystone-data/keystone.sock"))
 	poll(s.t, "the cluster is not healthy", func() error {
 		status, err := operator.Cluster(s.t.Context())
 		if err != nil || len(status.Nodes) != len(s.machines) {
