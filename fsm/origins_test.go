@@ -31,7 +31,7 @@ func TestRecoveryGoesByTheMakersFormerRights(t *testing.T) {
 				tx.PutMade(iam.MadeCredential{Owner: bob, Type: iam.TypePassword, Maker: modelHelper, At: m.now})
 			})
 			offboard(m)
-		}, false},
+		}, true},
 	} {
 		for _, protected := range []bool{false, true} {
 			m := peopled(t)

@@ -148,7 +148,10 @@ func (c *SetPassword) apply(tx *store.Tx, m Meta) (any, error) {
 		u.LockedUntil = 0
 	}
 	if m.Actor == iam.ActorOperator || makerOfCommand(&tx.Reader, m, c).person { // a provisioning service only passes a password on
-		removeHelpDeskAdditions(tx, m, &u)
+		lostFactor := removeHelpDeskAdditions(tx, m, &u)
+		if lostFactor && iam.Unusable(c.New.Hash) { // a password that is handed over proves as much as a setup code, but the mailbox does not
+			u.AwaitsFactor = true
+		}
 	}
 	return c.New.afresh(tx, m, u), nil
 }

@@ -62,7 +62,8 @@ func OpenedByHelpDeskAt(m Moment, u iam.User) iam.Time {
 // OpenedByFormerStaffAt is OpenedByHelpDeskAt for any user, protected or not, if the maker of the link no longer manages users.
 func OpenedByFormerStaffAt(m Moment, u iam.User) iam.Time {
 	return firstOpening(m, u, func(made iam.MadeCredential, maker *Actor) bool {
-		return hasLimitedRank(made) && !managesUsers(maker.holds)
+		wasLimited := hasLimitedRank(made) || mayHaveBeenHelpDesk(m, made, maker.holds)
+		return wasLimited && !managesUsers(maker.holds)
 	})
 }
 

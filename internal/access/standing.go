@@ -86,7 +86,8 @@ func (s Standing) Rights() Subject {
 func (s Standing) NeedsSecondFactor(clients []iam.Client) bool {
 	return NeedsSecondFactor(s.at.State, s.user) || slices.ContainsFunc(clients, func(c iam.Client) bool {
 		asksForCode := s.at.applies(standingSince) && c.Passwords == iam.PasswordsWithCode
-		return c.Active && (c.SecondFactor || asksForCode) && isAssigned(s.at.State, s.user, &c)
+		counts := c.Active || s.at.applies(standingSince) // a disabled client can be enabled again
+		return counts && (c.SecondFactor || asksForCode) && isAssigned(s.at.State, s.user, &c)
 	})
 }
 
