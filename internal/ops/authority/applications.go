@@ -10,6 +10,7 @@ import (
 	"crypto/x509/pkix"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
@@ -34,8 +35,8 @@ var (
 	errNotAllPermissions = iam.Errorf(iam.Forbidden, "You need all administrative permissions for this, because a certificate lets its holder pose as an application. Ask an administrator who has them.")
 	errNoAutomaticHTTPS  = iam.Errorf(iam.Conflict, "Certificates for applications need automatic HTTPS. Set KEYSTONE_TLS=auto on every node, and restart the nodes.")
 	errNoDomain          = iam.Errorf(iam.Conflict, "The root certificate covers only Keystone's own names. To add the domain of your applications, run: keystone authority add-domain DOMAIN")
-	errNotRenewable      = iam.Errorf(iam.Forbidden, "Keystone renews no certificate with this key and these names. The certificate may have been retired or replaced, or the root was replaced. "+
-		"Ask an administrator to run: keystone authority issue")
+	errNotRenewable      = iam.Errorf(iam.Forbidden, "Keystone renews no certificate with this key and these names. The certificate may have been retired or replaced, "+
+		"its issuer locked down, or the root replaced. Ask an administrator to run: keystone authority issue NAME --replace")
 )
 
 // latestHTTPS returns the HTTPS authority as the leader knows it, after it has learned this node's names.
@@ -63,7 +64,8 @@ func (s *Service) Issue(ctx context.Context, by iam.Permissions, o fsm.Origin, r
 		return none, err
 	}
 	for _, asked := range request.DNSNames {
-		if name, _ := parseHostName(asked); !slices.Contains(names, name) {
+		isShort := !strings.Contains(asked, ".") // appliances add their bare host name, which is left out
+		if name, _ := parseHostName(asked); !isShort && !slices.Contains(names, name) {
 			return none, iam.Invalid("csr", "asks for a name that you did not list. To see its names, run: openssl req -noout -text -in FILE")
 		}
 	}
@@ -75,6 +77,11 @@ func (s *Service) Issue(ctx context.Context, by iam.Permissions, o fsm.Origin, r
 		return none, errNoDomain
 	}
 	err = s.Keys.State.Read(func(state *store.Reader) error {
+		for _, old := range state.AppCertificates() {
+			if old.IssuerLockedDown && leafWithKey(old, request) != nil {
+				return iam.Errorf(iam.Conflict, "A thief may have this key, because the administrator who issued its certificate was locked down. Create a request with a new key.")
+			}
+		}
 		if err := access.CheckAppNames(state, names); err != nil || r.Replace {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"net"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -83,6 +84,7 @@ func TestAppCertificates(t *testing.T) {
 	}
 	t.Run("bad names", func(t *testing.T) { refusesBadNames(t, s) })
 	t.Run("bad requests", func(t *testing.T) { refusesBadRequests(t, s) })
+	t.Run("appliance", func(t *testing.T) { servesAppliance(t, s) })
 	t.Run("renewal", func(t *testing.T) { renewsOnlyOwnNames(t, c, s) })
 	t.Run("a node takes a name", func(t *testing.T) { losesContestedName(t, c, s) })
 }
@@ -140,6 +142,46 @@ func refusesBadRequests(t *testing.T, s *Service) {
 	issued := must(s.Issue(t.Context(), everything, byOperator, request))
 	if subject := must(certfile.Parse([]byte(issued.ChainPEM)))[0].Subject.String(); subject != "CN=nas.ship.example" {
 		t.Errorf("the request chose the subject %s", subject)
+	}
+}
+
+func servesAppliance(t *testing.T, s *Service) {
+	names := []string{"printer.ship.example"}
+	request := must(SigningRequest(newKey(), []string{names[0], "printer"}))
+	for _, lineEnd := range []string{"\r\n    ", " ", ""} {
+		saved := strings.ReplaceAll(request, "\n", lineEnd)
+		issued := must(s.Issue(t.Context(), everything, byOperator, api.AppCertificateRequest{Names: names, CSR: saved}))
+		if got := must(certfile.Parse([]byte(issued.ChainPEM)))[0].DNSNames; !slices.Equal(got, names) {
+			t.Errorf("the certificate is for %v", got)
+		}
+	}
+	must(s.Keys.State.Store.Update(func(tx *store.Tx) error {
+		for _, c := range tx.AppCertificates() {
+			c.IssuerLockedDown = c.Names[0] == names[0]
+			tx.PutAppCertificate(c)
+		}
+		return nil
+	}))
+	_, err := s.Issue(t.Context(), everything, byOperator, api.AppCertificateRequest{Names: names, CSR: request, Replace: true})
+	wantRefusal(t, "the key of a locked-down issuer", err, "new key")
+}
+
+func TestWideningAgainAfterARestoreKeepsTheRoot(t *testing.T) {
+	c := newShip(t)
+	s := c.node("10.0.0.7")
+	rootOf(t, s)
+	backup := s.opened[forHTTPS].Load().row
+	domain := api.AppDomainRequest{Domain: "ship.example"}
+	must(s.AddDomain(t.Context(), everything, byOperator, domain))
+	installed := rootOf(t, s)
+	must(s.Keys.State.Store.Update(func(tx *store.Tx) error {
+		tx.PutAuthority(backup)
+		return nil
+	}))
+	s = c.node("10.0.0.7")
+	must(s.AddDomain(t.Context(), everything, byOperator, domain))
+	if err := c.verifyChain(must(issueTo(t, s, newKey(), wiki)).ChainPEM, installed, wiki); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -3,7 +3,11 @@ package authority
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"crypto/x509/pkix"
+	"encoding/base32"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 
@@ -121,9 +125,11 @@ func (s *Service) widen(ctx context.Context, o fsm.Origin, a *opened, domain str
 	row.KeyID = cmp.Or(row.KeyID, iam.NewID())
 	row = withOwnNames(row, append(s.clusterHosts(), iam.Without(old.PermittedDNSDomains, a.row.Domains)...))
 
-	subjectKeyID := iam.NewID() // Windows finds issuers by it, so it must differ although the key is the same
-	template := s.rootTemplate(newSubject())
-	template.SubjectKeyId = subjectKeyID[:]
+	// Subject and key ID are derived, so that devices can keep this root if the domain is added again after a restore.
+	// Windows finds issuers by the key ID, so it must differ from the old root's although the key is the same.
+	sum := sha256.Sum256(fmt.Append(nil, old.RawSubjectPublicKeyInfo, row.Domains))
+	template := s.rootTemplate(pkix.Name{CommonName: subjectPrefix + base32.StdEncoding.EncodeToString(sum[:])[:6]})
+	template.SubjectKeyId = sum[:20]
 	template.NotAfter = old.NotAfter
 	template.MaxPathLen = len(row.Earlier)
 	template.PermittedDNSDomains = slices.Clone(old.PermittedDNSDomains)

@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -9,8 +10,10 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"encoding/base64"
 	"encoding/pem"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -84,17 +87,18 @@ func ExtractRequest(file []byte) (string, error) {
 	return encodeRequest(request.Raw), nil
 }
 
+// requestInPEM also finds a request that was indented or pasted as one line, unlike pem.Decode. Windows and Java add the word NEW.
+var requestInPEM = regexp.MustCompile(`-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----([^-]*)-----END`)
+
 // parseRequest returns a request with a valid signature, which asks for nothing but host names.
 func parseRequest(file []byte) (*x509.CertificateRequest, error) {
 	if len(file) > MaxRequestBytes {
 		return nil, iam.Invalid("csr", "must be at most %d KiB", MaxRequestBytes>>10)
 	}
 	der, found := file, 0
-	for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {
-		if strings.HasSuffix(block.Type, "CERTIFICATE REQUEST") { // Windows and Java put NEW before it
-			der = block.Bytes
-			found++
-		}
+	for _, block := range requestInPEM.FindAllSubmatch(file, 2) {
+		der, _ = base64.StdEncoding.AppendDecode(nil, bytes.Join(bytes.Fields(block[1]), nil)) // a damaged request is refused below
+		found++
 	}
 	request, err := x509.ParseCertificateRequest(der)
 	switch {

@@ -1,11 +1,13 @@
 package admin
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -143,12 +145,25 @@ func (i *issuance) prepareFolder() error {
 			return fmt.Errorf("%s already exists: use keystone authority renew, or add --replace", path)
 		}
 	}
+	if i.key == nil && !i.requestFitsKeyFile() {
+		return fmt.Errorf("%s is not the key of this request: move it away, or choose another folder with --dir", i.files.key)
+	}
 	noFolder := os.MkdirAll(i.folder, 0o755) //nolint:gosec // the proxy may run as another user, and keys have their own mode
 	probe, err := os.CreateTemp(i.folder, filepath.Base(i.files.chain)+"-*")
 	if err != nil {
 		return fmt.Errorf("can't write to %s (%w): choose another folder with --dir", i.folder, cmp.Or(noFolder, err))
 	}
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
+// requestFitsKeyFile is false only if the folder has a working pair of files with another key, which the new certificate would break.
+func (i *issuance) requestFitsKeyFile() bool {
+	pair, err := tls.LoadX509KeyPair(i.files.chain, i.files.key)
+	if err != nil {
+		return true
+	}
+	request, _ := pem.Decode([]byte(i.request.CSR))
+	return bytes.Contains(request.Bytes, pair.Leaf.RawSubjectPublicKeyInfo)
 }
 
 func (i *issuance) send(ctx context.Context, cmd *cobra.Command, c *client.Client) error {

@@ -108,7 +108,7 @@ func (r *renewal) renew(cmd *cobra.Command, c *client.Client, files certificateF
 	}
 	key, err := os.ReadFile(files.key)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w. If an appliance keeps the key, move the certificate out of this folder", err)
 	}
 	old, err := certfile.Pair(chain, key, "")
 	if err != nil {
@@ -124,14 +124,15 @@ func (r *renewal) renew(cmd *cobra.Command, c *client.Client, files certificateF
 	if err != nil {
 		return err
 	}
-	if _, err := certfile.Pair([]byte(issued.ChainPEM), key, ""); err != nil {
+	renewed, err := certfile.Pair([]byte(issued.ChainPEM), key, "")
+	if err != nil {
 		return fmt.Errorf("the answer has no certificate for this key, so the file was kept: %w", err)
 	}
 	if err := files.save(issued); err != nil {
 		return err
 	}
 	outcome := "Renewed " + files.chain
-	if issued.ChainPEM == string(chain) {
+	if renewed.Leaf.Equal(old.Leaf) {
 		outcome = files.chain + " is not due yet"
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%s. It is valid until %s.\n", outcome, cli.UTC(issued.Certificate.ExpiresAt))

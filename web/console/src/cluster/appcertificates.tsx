@@ -85,7 +85,7 @@ export function AppCertificates({ root }: { root: string }) {
 									: "Add the domain of your applications, so that devices need only one root certificate for them and for Keystone."}
 							</p>
 							{certificates.map(({ serial, names, expires_at, state }) => (
-								<p key={serial}>
+								<p key={serial} className="host-names">
 									<strong>{names.join(", ")}</strong> <span className="quiet">until {exactly(expires_at)}</span>{" "}
 									<Badge tone={state === "valid" || state === "retired" ? "plain" : "warn"}>{states[state] ?? state}</Badge>
 								</p>
