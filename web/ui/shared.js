@@ -15,7 +15,7 @@ async function check() {
 	const answer = await fetch(activity, { method, signal: AbortSignal.timeout(period) }).catch(() => undefined);
 	if (answer?.ok) {
 		confirmedAt = Date.now();
-	} else if (answer?.status === 410 || Date.now() - confirmedAt > idleLimit) {
+	} else if (answer?.status === 409 || Date.now() - confirmedAt > idleLimit) {
 		document.body.replaceChildren();
 		location.replace(new URL("../login", import.meta.url));
 	}

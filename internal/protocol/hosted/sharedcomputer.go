@@ -154,7 +154,7 @@ func (s *Site) SharedSession(ctx context.Context, q *Request) (*Reply, error) {
 		return nil, err
 	}
 	if wanted := q.Query.Get("session"); b == nil || (wanted != "" && wanted != b.ID.String()) {
-		return &Reply{Status: http.StatusGone}, nil
+		return nil, iam.Errorf(iam.Conflict, "The sign-in on this shared computer has ended.")
 	}
 	return &Reply{Status: http.StatusNoContent}, nil
 }

@@ -69,7 +69,7 @@ const steps = {
 
 	async "find and export people"() {
 		const crew = Array.from({ length: 1098 }, (_, i) => `crew${i},Sam,Sailor`);
-		keystone("import --from - --source crew", ["username,first_name,last_name", ...crew, "crew-j,José,García", "crew-f,=1+1,a;@b"].join("\n"));
+		keystone("import --from - --name crew", ["username,first_name,last_name", ...crew, "crew-j,José,García", "crew-f,=1+1,a;@b"].join("\n"));
 		await visit("/users?search=garcia jose");
 		await page.getByRole("link", { name: /José García/ }).waitFor();
 		await visit("/users?search=crew");
