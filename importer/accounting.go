@@ -23,6 +23,9 @@ type accounting struct {
 	linked    []linkedTable
 	decided   []fact // that are read because of a decision
 
+	ownersRead     []int64               // the OIDs of the tables that can end roles and groups
+	inheritedGates map[*tableSpec][]gate // see guardMappedLinks
+
 	// These queries have the column personID.
 	expiryQueries, appQueries []string                // with the column value
 	holderQueries             map[*tableSpec][]string // of roles and groups, with the columns id and until
@@ -49,7 +52,7 @@ func (s *Source) accountForTables(ctx context.Context, conn *pgx.Conn) error {
 	s.nameLocalRoles()
 	for _, step := range []func(context.Context, *pgx.Conn, *survey) error{
 		s.askAboutUsers, s.planSalt, s.askAboutRestrictions, s.askAboutDoubts, s.askAboutGrants, s.askAboutUnknownColumns,
-		s.applyDecisions, s.noteUnconfirmed, s.noteNesting, s.noteExpiringPasswords,
+		s.askAboutRowsBehindGrants, s.guardMappedLinks, s.applyDecisions, s.noteFormerMembers, s.noteUnconfirmed, s.noteNesting, s.noteExpiringPasswords,
 	} {
 		if err := step(ctx, conn, v); err != nil {
 			return err
@@ -79,6 +82,15 @@ func (s *Source) applyDecisions(ctx context.Context, conn *pgx.Conn, v *survey) 
 		means, decided := s.mapping.decision(key)
 		if !decided || means.Rule == accessIgnored || key == administratorsKey || (means.isAccess() && s.isMappedColumn(key)) {
 			continue
+		}
+		if strings.HasPrefix(key, rowPrefix) {
+			if err := s.checkRowDecision(v, key, means); err != nil {
+				return err
+			}
+			continue
+		}
+		if strings.HasPrefix(key, formerPrefix) && means.Rule != accessBlocked {
+			return fmt.Errorf("the answer for %s must be blocked or ignored", key)
 		}
 		if key == s.saltKey && saltAnswer.MatchString(means.Rule) {
 			continue
@@ -242,6 +254,7 @@ func (s *Source) linksReading(f fact) *tableSpec {
 func (s *Source) usesTable(r *related) bool {
 	reads := func(t *table) bool { return t.relation.readsTable(r.name) }
 	return slices.ContainsFunc(slices.Collect(maps.Values(s.tables)), reads) || slices.ContainsFunc(s.factorOwners, reads) ||
+		slices.Contains(s.ownersRead, r.oid) ||
 		slices.ContainsFunc(s.decided, func(f fact) bool { return strings.Contains(f.from, r.qualified()) })
 }
 
@@ -249,6 +262,11 @@ func (s *Source) usesTable(r *related) bool {
 func (s *Source) decidedColumns(t *table) (names []string) {
 	if t.computed["password_hash"] != "" {
 		names = append(names, strings.TrimPrefix(s.saltKey, s.titleOf(t)+"."))
+	}
+	for _, a := range t.relation.columns {
+		if s.restrictsBy(rowPrefix + t.relation.name + "." + a.name) {
+			names = append(names, a.name)
+		}
 	}
 	for _, f := range s.decided {
 		if f.table.title == s.titleOf(t) && !f.isSetting && f.column != "" {

@@ -270,7 +270,7 @@ const emptyDatabase = "DROP SCHEMA IF EXISTS public, hr CASCADE; CREATE SCHEMA p
 
 func TestEverythingAboutAPersonIsAccountedFor(t *testing.T) {
 	url := database(t)
-	for _, c := range slices.Concat(restrictingLayouts, grantingLayouts) {
+	for _, c := range slices.Concat(restrictingLayouts, grantingLayouts, owningLayouts) {
 		t.Run(c.name, func(t *testing.T) {
 			execute(t, url, emptyDatabase+c.tables)
 			if strings.HasPrefix(c.tables, threeUsers) {
@@ -385,4 +385,15 @@ func FuzzWithDecisions(f *testing.F) {
 			t.Errorf("%q has lost the answer: %v", written, err)
 		}
 	})
+}
+
+func TestUsersWithoutPasswordsAreShownTheWay(t *testing.T) {
+	url := database(t, threeUsers+"ALTER TABLE users DROP password_hash")
+	const line = `password_hash: ""`
+	if _, err := Open(t.Context(), url, Mapping{}); err == nil || !strings.Contains(err.Error(), line) {
+		t.Errorf("without a mapping: %v", err)
+	}
+	if all, _ := people(t, url, mapping(t, "tables: {users: {columns: {"+line+"}}}")); len(all) != 3 {
+		t.Errorf("with the suggested line, the people are %v", all)
+	}
 }

@@ -195,6 +195,9 @@ func (s *Source) holdingFact(v *survey, g grant, name string) fact {
 // subjectOf finds what a decision is about: a fact, or the holders of one role or group.
 func (s *Source) subjectOf(v *survey, key string) (fact, bool) {
 	for _, g := range v.grants() {
+		if key == formerPrefix+g.key && g.canHaveFormerMembers() {
+			return s.formerMembers(v, g), true
+		}
 		if name, ok := strings.CutPrefix(key, g.key+"["); ok && strings.HasSuffix(name, "]") && g.listsNames() {
 			return s.holdingFact(v, g, strings.TrimSuffix(name, "]")), true
 		}

@@ -337,6 +337,10 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 		if f.essential && !ok && name != "" && s.guesses[shape.name] != nil {
 			return nil, fmt.Errorf("there is no column %s in the table %s. %s", f.name, found.name, useGuessedMapping)
 		}
+		if shape == usersShape && f.name == "password_hash" && !ok && name != "" {
+			return nil, fmt.Errorf("there is no column password_hash in the table %s. Put the column's real name in a mapping file (see keystone import mapping). "+
+				`If your application has no passwords, write password_hash: "" there`, found.name)
+		}
 		if f.essential && !ok && (name != "" || f.form == asID) {
 			return nil, fmt.Errorf("there is no column %s in the table %s, and users cannot be imported without it. Put the column's real name in a mapping file (see keystone import mapping)", f.name, found.name)
 		}

@@ -192,7 +192,7 @@ func (s *Source) rowGates(r *related) (gates []gate, doubtful []string) {
 			rule, clear = accessBlocked, false
 		}
 		g := gate{a, Access{Rule: rule}}
-		if said, decided := s.mapping.decision(r.title + "." + column); decided {
+		if said, decided := s.rowRule(r, column); decided {
 			g, clear = gate{a.timed(said.Rule), said}, true
 			if !said.isAccess() {
 				continue
@@ -270,7 +270,7 @@ func (s *Source) holders(v *survey, g grant) string {
 	for r := g.table; r != nil; r = r.via {
 		if !r.isPerson() && !g.isSetting {
 			more, _ := s.rowGates(r)
-			gates = append(gates, more...)
+			gates = slices.Concat(gates, more, s.ownerGates(v, r, g.columnIn(r)))
 		}
 	}
 	from, id, name := g.from, "", ""
@@ -279,7 +279,7 @@ func (s *Source) holders(v *survey, g grant) string {
 		from += " JOIN " + g.target.qualified() + " target ON " + g.target.joinCondition()
 		id, name = v.targetSQL(g)
 		more, _ := s.rowGates(g.target)
-		gates = append(gates, more...)
+		gates = slices.Concat(gates, more, s.ownerGates(v, g.target, ""))
 	case g.isFlag():
 		name = literal(g.value.name) + "::text"
 		gates = append(gates, gate{g.value, Access{Rule: accessAllowed}})

@@ -23,6 +23,7 @@ type related struct {
 	link  tableLink
 	// linkFilter selects the rows about users, in a table that can refer to several kinds of things.
 	linkFilter string
+	ownerLevel int // 1 for an owner, 2 for its owner, and so on; see ownersOf
 
 	isParent     bool // via refers to it. Otherwise it refers to via
 	authored     bool // the link only says who made or owns a row

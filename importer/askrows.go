@@ -1,0 +1,200 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/internal/wire/accountstate"
+)
+
+// formerPrefix starts the key of a decision about the users whose memberships have all ended.
+const formerPrefix = "former:"
+
+// rowsBehind returns the tables on the way from a person to a role or group, and their owners.
+func (v *survey) rowsBehind(g grant) (all []*related) {
+	if !g.isReadable() {
+		return nil
+	}
+	for r := g.table; !r.isPerson(); r = r.via {
+		all = append(all, r)
+	}
+	if g.target != nil {
+		target := *g.target
+		target.from = g.from + " JOIN " + target.qualified() + " target ON " + target.joinCondition()
+		all = append(all, &target)
+	}
+	for i := 0; i < len(all); i++ {
+		all = append(all, v.ownersOf(all[i], g.columnIn(all[i]))...)
+	}
+	return all
+}
+
+func (g grant) isReadable() bool { return !g.table.unread && (g.target == nil || !g.target.hidden) }
+
+// columnIn returns the grant's column if it is in that table, or else "".
+func (g grant) columnIn(r *related) string {
+	if r == g.table {
+		return g.column
+	}
+	return ""
+}
+
+// importsGrant tells whether people get roles or groups from a grant. A mapping's own query decides for itself which rows count.
+func (s *Source) importsGrant(g grant) bool {
+	means, _ := s.mapping.decision(g.key)
+	links := s.tables[s.linksReading(g.fact)]
+	return !s.exported && (means.isGrant() || (links != nil && links.relation.query == ""))
+}
+
+func (s *Source) hasAsked(key string) bool {
+	return slices.ContainsFunc(s.questions, func(q Question) bool { return q.Key == key })
+}
+
+// askAboutRowsBehindGrants accounts for the columns of each row on which a role or group depends.
+func (s *Source) askAboutRowsBehindGrants(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	for _, g := range v.grants() {
+		isImported := s.importsGrant(g)
+		if !isImported && !s.hasAsked(g.key) {
+			continue
+		}
+		for _, r := range v.rowsBehind(g) {
+			if err := s.askAboutRow(ctx, conn, v, r, isImported); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Source) askAboutRow(ctx context.Context, conn *pgx.Conn, v *survey, r *related, isImported bool) (err error) {
+	gates, doubtful := s.rowGates(r)
+	if r.hidden {
+		if len(gates)+len(doubtful) > 0 {
+			s.askAboutHidden(r, !isImported)
+		}
+		return nil
+	}
+	for _, column := range r.columns {
+		f := r.columnFact(column)
+		_, decided := s.rowRule(r, column)
+		switch {
+		case decided, s.hasAsked(f.key), slices.ContainsFunc(gates, func(g gate) bool { return g.column.name == column }):
+		case slices.Contains(doubtful, column) && (r.ownerLevel > 0 || !s.isMappedColumn(f.key)):
+			harmless := append(accountstate.WordsFor(accountstate.Active, accountstate.Database), "", "false")
+			err = s.askWhetherRowCounts(ctx, conn, f, "lower("+f.value.expression+"::text) NOT IN ("+literals(harmless)+")", !isImported)
+		case !s.mapsColumn(f) && (!r.isMembership || v.grantOf(f).answer == ""):
+			err = s.askAboutVaryingColumn(ctx, conn, v, f)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if r.ownerLevel > 0 && isImported {
+		return s.noteEndedOwners(ctx, conn, r)
+	}
+	return nil
+}
+
+// mapsColumn tells whether a mapped table reads a column as a field or a gate.
+func (s *Source) mapsColumn(f fact) bool {
+	for _, t := range s.tables {
+		if t.readsFact(f) || (t.relation.name == f.table.name && t.hasGate(f.column)) {
+			return true
+		}
+	}
+	return false
+}
+
+// askAboutVaryingColumn asks about a flag, code or date by which rows differ. With an older mapping, the outcome names it instead.
+func (s *Source) askAboutVaryingColumn(ctx context.Context, conn *pgx.Conn, v *survey, f fact) error {
+	whole := f
+	whole.from = fmt.Sprintf("(SELECT false AS %s) u, %s %s", personIdle, f.table.qualified(), f.table.alias)
+	condition := v.setsApart(whole)
+	if condition == "" || f.column == f.table.label() {
+		return nil
+	}
+	query := fmt.Sprintf("SELECT EXISTS (SELECT FROM %s WHERE %s)", whole.from, condition)
+	if f.value.category == "S" { // a few words that repeat are a code too
+		const hasFewWords = ` OR (SELECT count(DISTINCT word) BETWEEN 2 AND least(6, count(*) - 1) AND bool_and(word ~ '^\w{0,24}$')
+			FROM (SELECT coalesce(left(%s::text, 25), '') AS word FROM %s) AS words)`
+		query += fmt.Sprintf(hasFewWords, f.value.expression, whole.from)
+	}
+	var varies bool
+	if err := conn.QueryRow(ctx, query).Scan(&varies); err != nil || !varies {
+		return err
+	}
+	if _, isListed := s.mapping.Decisions[rowPrefix+f.key]; !s.isDraft && !isListed {
+		s.unstored = append(s.unstored, f.key)
+		return nil
+	}
+	return s.askWhetherRowCounts(ctx, conn, f, "true", true)
+}
+
+// askWhetherRowCounts asks about a column if the condition holds for a row of somebody who can sign in.
+func (s *Source) askWhetherRowCounts(ctx context.Context, conn *pgx.Conn, f fact, condition string, optional bool) error {
+	who, err := countPeople(ctx, conn, f.from, condition+" AND NOT "+personIdle)
+	if err != nil || who.count == 0 {
+		return err
+	}
+	q, err := columnQuestion(ctx, conn, rowPrefix+f.key, f.table.qualified()+" "+f.table.alias, f.value, accessBlocked)
+	if err != nil {
+		return err
+	}
+	q.Text = fmt.Sprintf(" Roles or groups of %s depend on these rows.%s", who, q.Text)
+	if f.table.isMembership && !f.value.isDate() {
+		q.Text += " If it gives a right instead, answer ignored and add --answer " + f.key + "=" + answerSeparateRoles + "."
+	}
+	q.optional = optional
+	s.ask(aboutRows(q))
+	return nil
+}
+
+// noteEndedOwners names the people who don't get a role or group because its owner has ended.
+func (s *Source) noteEndedOwners(ctx context.Context, conn *pgx.Conn, owner *related) error {
+	for _, g := range s.endingGates(owner) {
+		s.ownersRead = append(s.ownersRead, owner.oid)
+		key := owner.title + "." + g.column.name
+		who, err := countPeople(ctx, conn, owner.from, anyClosed([]gate{g})+" AND NOT "+personIdle)
+		if err != nil {
+			return err
+		}
+		remark := fmt.Sprintf("The column %s ends roles or groups of %s. If those still count, add --answer %s=ignored.", key, who, rowPrefix+key)
+		if who.count > 0 && !s.restrictsBy(rowPrefix+key) && !slices.Contains(s.remarks, remark) {
+			s.remarks = append(s.remarks, remark)
+		}
+	}
+	return nil
+}
+
+func (g grant) canHaveFormerMembers() bool { return g.target != nil && g.isReadable() }
+
+// formerMembers is true for the users who have memberships, none of which counts.
+func (s *Source) formerMembers(v *survey, g grant) fact {
+	from := fmt.Sprintf("(SELECT %s FROM %s JOIN %s target ON %s EXCEPT SELECT %[1]s FROM (%[5]s) AS held) AS former",
+		personID, g.from, g.target.qualified(), g.target.joinCondition(), s.holders(v, g))
+	return fact{key: formerPrefix + g.key, table: g.table, from: from, value: attribute{kind: "boolean", category: "B", expression: "true"}}
+}
+
+// noteFormerMembers names who can sign in although all their memberships have ended, which some applications don't allow.
+// It does so even if the groups are left out.
+func (s *Source) noteFormerMembers(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	users := s.tables[usersShape]
+	for _, g := range v.grants() {
+		if _, decided := s.mapping.decision(formerPrefix + g.key); decided || s.exported || g.answer != answerGroups || !g.canHaveFormerMembers() {
+			continue
+		}
+		f := s.formerMembers(v, g)
+		who, err := users.countWhere(ctx, conn, fmt.Sprintf("%s IN (SELECT %s FROM %s) AND NOT %s%s", users.column("id"), personID, f.from, users.idle(), users.held()))
+		if err != nil {
+			return err
+		}
+		if who.count > 0 {
+			s.remarks = append(s.remarks, fmt.Sprintf("No membership in %s counts for %s, who can still sign in. "+
+				"If your application keeps such users out, add --answer %s=blocked.", g.key, who, f.key))
+		}
+	}
+	return nil
+}

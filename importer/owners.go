@@ -1,0 +1,158 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// A role or membership ends with the row that owns it: its team, its project, its tenant, or its row in a table such as principals.
+
+const (
+	// rowPrefix starts the key of a decision that only says whether a row gives roles and groups. It keeps nobody from signing in.
+	rowPrefix = "row:"
+	// ownerDepth reaches from a membership over its project and team to the tenant.
+	ownerDepth = 3
+)
+
+// ownersOf returns the tables that own a table's rows, without the one that the column except refers to.
+func (v *survey) ownersOf(r *related, except string) (all []*related) {
+	if r.ownerLevel == ownerDepth || r.hidden {
+		return nil
+	}
+	add := func(link tableLink, filter string) {
+		o := &related{outline: link.to, title: link.to.name, via: r, link: link, linkFilter: filter, isParent: true, ownerLevel: r.ownerLevel + 1}
+		o.alias = fmt.Sprintf("owner%d", o.ownerLevel)
+		o.from = fmt.Sprintf("%s JOIN %s %s ON %s", r.from, o.qualified(), o.alias, o.joinCondition())
+		all = append(all, o)
+	}
+	for _, a := range r.attributes {
+		link := v.all.referenceOf(r.outline, a.name)
+		switch {
+		case link.to == nil, link.to.oid == r.oid, link.to.oid == v.tables[0].oid, a.name == except, a.category == "A":
+		case nameIs(authorName, a.name), nameIs(roleName, link.to.name), nameIs(contentName, link.to.name), !r.isParent && r.isLink(a.name):
+		case r.isMembership, nameIs(placeName, a.name), nameIs(groupName, link.to.name), nameIs(supertypeName, link.to.name):
+			add(link, "")
+		}
+	}
+	if !r.isRolesOrGroups() || r.key() == "" {
+		return all
+	}
+	for i := range v.all {
+		o := &v.all[i]
+		if o.schema != r.schema || o.oid == r.oid || o.named("id") == "" || !nameIs(supertypeName, o.name) {
+			continue
+		}
+		if kind := o.named(o.noun()+"type", o.noun()+"kind", "type", "kind"); kind != "" {
+			add(tableLink{o, []string{r.key()}, []string{o.key()}}, quoted(kind)+"::text ILIKE "+literal(r.noun()))
+		}
+	}
+	return all
+}
+
+// endingGates returns the gates by which an owner ends. One that is unverified, or that demands something of its members, has not ended.
+func (s *Source) endingGates(owner *related) []gate {
+	gates, _ := s.rowGates(owner)
+	return slices.DeleteFunc(gates, func(g gate) bool {
+		return slices.Contains([]string{accessIgnored, accessVerified, accessSecondFactor, accessMustChange, accessPasswordUntil}, g.means.Rule)
+	})
+}
+
+// ownerGates returns the gates that close for a row when one of its owners ends.
+func (s *Source) ownerGates(v *survey, r *related, except string) (all []gate) {
+	for _, o := range v.ownersOf(r, except) {
+		all = append(all, o.asGatesOfChild(append(s.endingGates(o), s.ownerGates(v, o, "")...))...)
+	}
+	return all
+}
+
+// asGatesOfChild turns a table's gates into gates of the rows that refer to it.
+func (r *related) asGatesOfChild(gates []gate) (all []gate) {
+	if r.hidden || len(gates) == 0 {
+		return nil
+	}
+	from := fmt.Sprintf(" FROM %s %s WHERE %s", r.qualified(), r.alias, r.joinCondition())
+	ended := attribute{name: r.title, kind: "boolean", category: "B", expression: "(EXISTS (SELECT" + from + " AND " + anyClosed(gates) + "))"}
+	all = append(all, gate{ended, Access{Rule: accessBlocked}})
+	if slices.ContainsFunc(gates, func(g gate) bool { return g.means.Rule == accessValidUntil }) {
+		end := attribute{name: r.title, kind: "timestamp with time zone", category: "D", expression: "(SELECT min(" + earliestEnd(gates) + ")" + from + ")"}
+		all = append(all, gate{end, Access{Rule: accessValidUntil}})
+	}
+	return all
+}
+
+// rowRule returns what the mapping says about a column of a membership, a role, a group or an owner.
+func (s *Source) rowRule(r *related, column string) (Access, bool) {
+	key := r.title + "." + column
+	for _, candidate := range []string{rowPrefix + key, key} {
+		if said, decided := s.mapping.decision(candidate); decided {
+			return said, true
+		}
+	}
+	for _, shape := range []*tableSpec{rolesShape, mappedGroupsShape, userRolesShape, userGroupsShape} {
+		if said, ok := s.mapping.Tables[shape.name].Access[column]; ok && s.mapping.table(shape) == r.name {
+			return said, true
+		}
+	}
+	return Access{}, false
+}
+
+// guardMappedLinks ends the rows of the mapped tables of memberships in the same cases in which holders leaves them out.
+// The roles and groups themselves stay, without members.
+func (s *Source) guardMappedLinks(_ context.Context, _ *pgx.Conn, v *survey) error {
+	s.inheritedGates = map[*tableSpec][]gate{}
+	for shape, named := range map[*tableSpec]*tableSpec{userRolesShape: rolesShape, userGroupsShape: groupsShape} {
+		links, targets := s.tables[shape], s.tables[named]
+		own, theirs := v.outlineOf(links), v.outlineOf(targets)
+		if s.exported || own == nil {
+			continue
+		}
+		column := links.columns[links.at[shape.fields[1].name]]
+		r := &related{outline: own, title: own.name, alias: own.qualified(), isMembership: true}
+		r.link.own = []string{links.columns[links.at["user_id"]]}
+		gates := append(s.decidedRowGates(r), s.ownerGates(v, r, column)...)
+		if theirs != nil {
+			link := tableLink{theirs, []string{column}, []string{targets.columns[targets.at["id"]]}}
+			target := &related{outline: theirs, title: theirs.name, alias: "target", via: r, link: link, isParent: true}
+			gates = append(gates, target.asGatesOfChild(append(s.decidedRowGates(target), s.ownerGates(v, target, "")...))...)
+		}
+		if len(gates) > 0 {
+			links.gone = anyOf([]string{links.gone, anyClosed(gates)})
+			s.inheritedGates[shape] = gates
+		}
+	}
+	return nil
+}
+
+// outlineOf returns the outline of a mapped table, or nil if there is none or it is a query.
+func (v *survey) outlineOf(t *table) *outline {
+	if t == nil || t.relation.query != "" {
+		return nil
+	}
+	return v.all.first(func(o *outline) bool { return o.schema == t.relation.schema && o.name == t.relation.name })
+}
+
+// decidedRowGates returns the gates that a mapped table does not have by itself.
+func (s *Source) decidedRowGates(r *related) []gate {
+	return slices.DeleteFunc(s.endingGates(r), func(g gate) bool { return !s.restrictsBy(rowPrefix + r.title + "." + g.column.name) })
+}
+
+// checkRowDecision refuses a decision with rowPrefix that would have no effect.
+func (s *Source) checkRowDecision(v *survey, key string, means Access) error {
+	for _, g := range v.grants() {
+		for _, r := range v.rowsBehind(g) {
+			column, ok := strings.CutPrefix(key, rowPrefix+r.title+".")
+			if !ok || !slices.Contains(r.columns, column) || r.hidden {
+				continue
+			}
+			if !slices.ContainsFunc(s.endingGates(r), func(ending gate) bool { return ending.column.name == column }) {
+				return fmt.Errorf("the answer %s does not fit %s. Answer with blocked, allowed or the values with which a row counts", Decision(means), key)
+			}
+			return nil
+		}
+	}
+	return fmt.Errorf("there is a decision about %s, but no role or group depends on a readable column of that name. Correct the name, or remove the decision", key)
+}
