@@ -27,7 +27,8 @@ var owningLayouts = []layout{
 	{
 		name: "a group that is disabled as a principal", want: "ann(staff) bob cid",
 		tables: threeUsers + `CREATE TABLE groups (id int PRIMARY KEY, name text); INSERT INTO groups VALUES (4, 'staff'), (5, 'old');
-			CREATE TABLE principals (id int PRIMARY KEY, type text, disabled int); INSERT INTO principals VALUES (1, 'User', 0), (4, 'Group', 0), (5, 'Group', 1);
+			CREATE TABLE principals (id int PRIMARY KEY, principaltype text, disabled int);
+			INSERT INTO principals VALUES (1, 'User', 0), (4, 'Group', 0), (5, 'Group', 1);
 			CREATE TABLE group_users AS SELECT id - 3 AS user_id, id AS group_id FROM groups`,
 	},
 	{

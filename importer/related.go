@@ -81,10 +81,11 @@ func (r *related) isSingle() bool {
 
 // isLink tells whether a column is part of the way to the table.
 func (r *related) isLink(column string) bool {
+	columns := r.link.own
 	if r.isParent {
-		return slices.Contains(r.link.theirs, column)
+		columns = r.link.theirs
 	}
-	return slices.Contains(r.link.own, column) || strings.HasPrefix(r.linkFilter, quoted(column))
+	return slices.Contains(columns, column) || strings.HasPrefix(r.linkFilter, quoted(column))
 }
 
 // value returns a column as queries with r.from refer to it.
