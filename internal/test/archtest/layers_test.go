@@ -39,7 +39,7 @@ type strictList struct {
 
 var strictLists = map[string]strictList{
 	"api":   {why: "the API and the disk format must be able to change separately"},
-	"store": {[]string{"internal/iam", "internal/disk"}, "it keeps rows on disk, whoever writes them"},
+	"store": {[]string{"internal/iam", "internal/disk", "internal/text/search"}, "it keeps rows on disk, whoever writes them"},
 	"internal/access": {
 		[]string{"internal/iam", "store"},
 		"commands and protocols ask the same rules, so these know nothing but the state",
