@@ -77,6 +77,12 @@ func (b *importing) group(row ImportedGroup) {
 	if b.refusesFed(iam.ImportGroup, theirs.ID, here.Fed) {
 		return
 	}
+	_, anyImportBroughtIt := b.tx.Imported(iam.ImportGroup, theirs.ID)
+	isNamedOtherwise := exists && iam.Fold(here.Name) != iam.Fold(theirs.Name)
+	if b.m.Has(ruleImportsKeepGroupsApart) && anyImportBroughtIt && !known && isNamedOtherwise {
+		b.refuse(iam.ImportGroup, theirs.ID, "id", "another import has a group with this ID and another name. If it is the same group, give it the same name in Keystone")
+		return
+	}
 	// If the source has replaced a group with a new one of the same name, nothing of the old one may stay, least of all its roles.
 	first, brought := b.known(iam.ImportGroup, here.ID)
 	replaces := b.m.Version >= 5 && exists && brought && !first.Adopted

@@ -136,6 +136,22 @@ func TestGroupInACycleLosesItsRole(t *testing.T) {
 	}
 }
 
+func TestTwoImportsDoNotShareAGroupByItsID(t *testing.T) {
+	m := peopled(t)
+	s := importInto(m)
+	named := func(name string) ImportBatch {
+		return ImportBatch{Groups: []ImportedGroup{{Group: iam.Group{ID: id('G', 1), Name: name}}}}
+	}
+	s.want("+1 ~0 =0 -0 !0", named("officers"))
+	m.write(func(tx *store.Tx, _ Meta) {
+		rec, _ := tx.Imported(iam.ImportGroup, id('G', 1))
+		rec.Source = "another"
+		tx.PutImported(rec)
+	})
+	s.want("+0 ~0 =0 -0 !1", named("guests"))
+	s.want("+0 ~0 =1 -0 !0", named("officers"))
+}
+
 // refusals are the ways in which a user's row is refused, next to a user named dan.
 var refusals = map[string]func(*ImportedUser){
 	"conflict":        func(r *ImportedUser) { r.User.Username = "dan" },

@@ -66,6 +66,9 @@ const ruleRefusedRowsOnlyNarrow versionRule = 7
 // ruleReplacedHashesEnd: an imported password or secret stops working when its source has a hash that Keystone can't check.
 const ruleReplacedHashesEnd versionRule = 7
 
+// ruleImportsKeepGroupsApart: an import does not take over another import's group that has the same ID and another name.
+const ruleImportsKeepGroupsApart versionRule = 7
+
 // ruleSourceRoleIsNoDefault: if the default role was imported, imported users get iam.RoleOwnProfile in its place.
 const ruleSourceRoleIsNoDefault versionRule = 7
 
