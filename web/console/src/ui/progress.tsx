@@ -18,11 +18,14 @@ let jobs: Job[] = [];
 const interrupted: Job[] = JSON.parse(sessionStorage.getItem(storageKey) ?? "[]");
 sessionStorage.removeItem(storageKey);
 
-const askBeforeLeaving = (event: Event) => event.preventDefault();
+// Leaving the page ends the requests, and with them the jobs. So the jobs are noted before that.
+function askBeforeLeaving(event: Event): void {
+	sessionStorage.setItem(storageKey, JSON.stringify(jobs));
+	event.preventDefault();
+}
 
 function publish(running: Job[]): void {
 	jobs = [...running];
-	sessionStorage.setItem(storageKey, JSON.stringify(jobs));
 	if (jobs.length > 0) {
 		addEventListener("beforeunload", askBeforeLeaving);
 	} else {
@@ -43,6 +46,7 @@ export async function runJob(label: string, total: number, step: (job: Job) => P
 	try {
 		while (!job.stopped) {
 			if ((await step(job)).finished) {
+				sessionStorage.removeItem(storageKey); // the administrator may have chosen to stay
 				return { ...job, stopped: false };
 			}
 			publish(jobs);
