@@ -70,7 +70,7 @@ func (d *Cluster) claimFront() (err error) {
 // port reserves the others against clusters that start at the same time, as those of parallel tests do.
 func (d *Cluster) claimPortRow() error {
 	const rowLength = 16
-	for _, row := range rand.Perm(pickedPorts / rowLength) {
+	for _, row := range rand.Perm(pickedPorts / rowLength) { //nolint:gosec // any port is as good as another
 		first := firstPickedPort + row*rowLength
 		front, err := d.listen(first)
 		if err != nil {
