@@ -445,7 +445,7 @@ func isPage(path string) bool {
 	if path == "/" {
 		return true
 	}
-	for _, page := range []string{"/redoc", "/docs", "/ui/", "/login", "/logout", "/consent", "/device", "/oauth2/authorize", "/oauth2/logout", "/register", "/forgot-password", "/reset-password", "/verify-email", "/setup", "/join", "/account", "/console", "/session/token", "/saml/", "/protocol/openid-connect/"} {
+	for _, page := range []string{"/redoc", "/docs", "/ui/", "/login", "/logout", "/session/activity", "/consent", "/device", "/oauth2/authorize", "/oauth2/logout", "/register", "/forgot-password", "/reset-password", "/verify-email", "/setup", "/join", "/account", "/console", "/session/token", "/saml/", "/protocol/openid-connect/"} {
 		if strings.HasPrefix(path, page) {
 			return true
 		}
