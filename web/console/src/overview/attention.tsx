@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { TriangleAlert } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { base } from "../api/base";
 import { call, must } from "../api/client";
 import { counted, exactly } from "../ui/time";
@@ -21,6 +21,7 @@ async function ask() {
 // can agree on a wrong time.
 export function Attention() {
 	const { data } = useQuery({ queryKey: ["attention"], queryFn: ask, refetchInterval: 60_000, retry: false });
+	const [open, setOpen] = useState(false);
 	if (!data) {
 		return null;
 	}
@@ -29,11 +30,11 @@ export function Attention() {
 		<>
 			{alerts.length > 0 && (
 				<Banner label="Serious findings" urgent={alerts.some(({ severity }) => severity === "critical")}>
-					<details>
+					<details open={open} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
 						<summary>
 							<strong>Keystone needs attention:</strong> {counted(alerts.length, "problem")}
 						</summary>
-						{alerts.map(({ code, node, summary, remedy, manual, reported_by }) => (
+						{open && alerts.map(({ code, node, summary, remedy, manual, reported_by }) => (
 							<p key={`${code} ${node}`}>
 								<strong>{summary}</strong> {remedy} Found on {reported_by.join(", ")}. <a href={base + manual}>Read the manual</a>
 							</p>
