@@ -148,7 +148,7 @@ func TestTwoImportsDoNotShareAGroupByItsID(t *testing.T) {
 		rec.Source = "another"
 		tx.PutImported(rec)
 	})
-	s.want("+0 ~0 =0 -0 !1", named("guests"))
+	s.want("+0 ~0 =0 -0 !1; group refused id: another import has a group with this ID and another name. If it is the same group, give it the same name in Keystone", named("guests"))
 	s.want("+0 ~0 =1 -0 !0", named("officers"))
 }
 
