@@ -58,7 +58,7 @@ func (c *RotateSecret) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	adoptAuditedLockDown(tx, m, &n)
-	n.PreviousDigest, n.PreviousHash, n.PreviousUntil, n.PreviousSealed = nil, "", 0, nil
+	removePreviousSecret(&n)
 	if stolen := n.Hold == iam.HoldLockedDown && tx.IsLeakedSecret(currentSecret(n)); c.Grace > 0 && !stolen {
 		n.PreviousDigest, n.PreviousHash, n.PreviousSealed = n.SecretDigest, n.SecretHash, n.SealedSecret
 		n.PreviousUntil = m.At.Add(time.Duration(c.Grace) * time.Second)
@@ -79,11 +79,15 @@ func removeReplacedSecrets(m Meta, replaced iam.Client, c *iam.Client) {
 		return secret != nil && (bytes.Equal(secret, currentSecret(replaced)) || bytes.Equal(secret, previousSecret(replaced)))
 	}
 	if wasReplaced(previousSecret(*c)) {
-		c.PreviousDigest, c.PreviousHash, c.PreviousUntil, c.PreviousSealed = nil, "", 0, nil
+		removePreviousSecret(c)
 	}
 	if wasReplaced(currentSecret(*c)) {
 		removeCurrentSecret(c)
 	}
+}
+
+func removePreviousSecret(c *iam.Client) {
+	c.PreviousDigest, c.PreviousHash, c.PreviousUntil, c.PreviousSealed = nil, "", 0, nil
 }
 
 func removeCurrentSecret(c *iam.Client) {

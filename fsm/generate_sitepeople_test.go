@@ -11,9 +11,10 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// sitePeopleKinds need a directory, a restore or a site's client to do anything. TestSitesHold draws them between the others, and
+// sitePeopleKinds need a directory, an upgrade, a restore or a site's client to do anything. TestSitesHold draws them between the others, and
 // internal/test/sites has them succeed.
 var sitePeopleKinds = []Kind{
+	kindNoteSubgroups, kindAdoptAuditedOrigins,
 	kindSetLeaverBrake, kindFollowDirectory, kindNoteDirectoryAnswer, kindChoosePasswordForSites, kindEndSiteCredentials, kindRestoreBlocks, kindEndSiteReview, kindNoteSentKeys, kindTakeClientFromSite,
 }
 
@@ -28,6 +29,18 @@ func genFollowDirectory(t *rapid.T, _ *hints) Command {
 	link := iam.Link{User: genID(t, 'u', 4), Provider: genID(t, 'p', 2), Subject: "s"}
 	left := rapid.Bool().Draw(t, "left")
 	return &FollowDirectory{Link: link, AskedAfter: 1 << 40, Left: left, Missing: left && rapid.Bool().Draw(t, "missing")}
+}
+
+func genNoteSubgroups(t *rapid.T, _ *hints) Command {
+	return &NoteSubgroups{Link: iam.Link{User: genID(t, 'u', 4), Provider: genID(t, 'p', 2), Subject: "s", Subgroups: "cn=team\n"}}
+}
+
+func genAdoptAuditedOrigins(t *rapid.T, h *hints) Command {
+	return &AdoptAuditedOrigins{
+		LostProvider:  []AuditedRow{{ID: genID(t, 'u', 4), At: h.now}},
+		RevivedSecret: []AuditedRow{{ID: genID(t, 'c', 2), At: h.now}},
+		Done:          rapid.Bool().Draw(t, "done"),
+	}
 }
 
 func genSetLeaverBrake(t *rapid.T, _ *hints) Command {
@@ -77,6 +90,8 @@ func withSitePeople(commands map[Kind]Command) map[Kind]Command {
 	}
 	maps.Copy(commands, map[Kind]Command{
 		kindFollowDirectory:        &FollowDirectory{Link: outsider, Left: true},
+		kindNoteSubgroups:          &NoteSubgroups{Link: outsider},
+		kindAdoptAuditedOrigins:    &AdoptAuditedOrigins{Done: true}, // three rows for each of MaxAuditedOrigins
 		kindSetLeaverBrake:         &SetLeaverBrake{Provider: outsider.Provider, Brake: iam.LeaverBrake{Missing: 4, People: 4}},
 		kindNoteDirectoryAnswer:    &NoteDirectoryAnswer{Link: outsider, Left: true},
 		kindChoosePasswordForSites: &ChoosePasswordForSites{User: outsider.User, Hash: keptHash},

@@ -156,6 +156,8 @@ const (
 
 	kindFollowDirectory        Kind = 740
 	kindSetLeaverBrake         Kind = 1180
+	kindNoteSubgroups          Kind = 1182
+	kindAdoptAuditedOrigins    Kind = 1183
 	kindNoteDirectoryAnswer    Kind = 430
 	kindChoosePasswordForSites Kind = 431
 	kindEndSiteCredentials     Kind = 432

@@ -164,6 +164,8 @@ var registry = map[Kind]registration{
 
 	kindFollowDirectory:        since[FollowDirectory](6),
 	kindSetLeaverBrake:         since[SetLeaverBrake](7),
+	kindNoteSubgroups:          since[NoteSubgroups](7),
+	kindAdoptAuditedOrigins:    since[AdoptAuditedOrigins](7),
 	kindNoteDirectoryAnswer:    since[NoteDirectoryAnswer](5),
 	kindChoosePasswordForSites: since[ChoosePasswordForSites](5),
 	kindEndSiteCredentials:     since[EndSiteCredentials](5),

@@ -234,6 +234,7 @@ func (k *marking) markUser(id iam.ID) {
 		k.tx.DeleteRuleMarks(id) // the mark about setup links is written again below, in case an import brings the id back
 	} else {
 		k.markHoldings(id, slices.Concat(old.Roles, old.Groups), slices.Concat(u.Roles, u.Groups))
+		k.markFormerHoldings(old, u)
 	}
 	if exists && old.FedFactor != u.FedFactor {
 		settings, _ := k.tx.Settings()
@@ -250,6 +251,21 @@ func (k *marking) markUser(id iam.ID) {
 	if mayDiffer && k.managesUsers(k.before, old) != k.managesUsers(&k.tx.Reader, u) {
 		k.edit(id, func(marks *iam.RuleMarks) { marks.SetupLinks = k.m.Index })
 	}
+}
+
+// maxFormerHoldings bounds iam.RuleMarks.FormerHoldings.
+const maxFormerHoldings = 64
+
+// markFormerHoldings remembers lost roles and groups for access.ResetNeedsSetupCode.
+func (k *marking) markFormerHoldings(old, u iam.User) {
+	lost := slices.Concat(iam.Without(old.Roles, u.Roles), iam.Without(old.Groups, u.Groups))
+	if len(lost) == 0 || !k.m.Has(ruleFormerHoldingsAreMarked) || !access.HasFactorToReset(k.before, old) {
+		return
+	}
+	k.edit(u.ID, func(marks *iam.RuleMarks) {
+		all := slices.Concat(lost, iam.Without(marks.FormerHoldings, lost))
+		marks.FormerHoldings = all[:min(len(all), maxFormerHoldings)]
+	})
 }
 
 // managesUsers tells whether somebody can create setup links for anybody at all.
@@ -293,6 +309,7 @@ func (k *marking) markClient(id iam.ID) {
 		k.set(&marks.CertBound, old.CertBound != c.CertBound)
 		k.set(&marks.APIKeys, (old.SAML == nil) != (c.SAML == nil) || old.TakesDevicePasswords() != c.TakesDevicePasswords())
 		k.set(&marks.SetupLinks, managesUsers(k.before, old) != managesUsers(&k.tx.Reader, c))
+		marks.SecretRevived = marks.SecretRevived && bytes.Equal(currentSecret(old), currentSecret(c))
 		if isSecretDigest(old.SecretDigest) && !bytes.Equal(old.SecretDigest, c.SecretDigest) {
 			replaced := append([][]byte{old.SecretDigest}, marks.ReplacedSecrets...)
 			marks.ReplacedSecrets = replaced[:min(len(replaced), maxReplacedSecrets)]

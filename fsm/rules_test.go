@@ -397,7 +397,7 @@ func TestDenies(t *testing.T) {
 		kindOffboardUser: true, kindRedeemSetupLink: true, kindAcceptInvitation: true, kindDisableInactive: true, kindDeleteGroup: true, kindChangeMembers: true, kindSignOutExpired: true,
 		kindPutSite: true, kindPutSiteProfile: true, kindRetireSite: true, kindBeginFeed: true, kindAdvanceFeed: true, kindBlockUser: true,
 		kindFollowDirectory: true, kindNoteSentKeys: true, kindRestoreBlocks: true, kindChoosePasswordForSites: true, kindTakeClientFromSite: true, kindEndSiteCredentials: true,
-		kindExtendFeed: true, kindDisableSiteAccount: true, kindSetPosix: true, kindRemoveSSHKey: true,
+		kindExtendFeed: true, kindDisableSiteAccount: true, kindSetPosix: true, kindRemoveSSHKey: true, kindAdoptAuditedOrigins: true,
 	}
 	for kind, registered := range registry {
 		if got := registered.build().Revokes(); got != denying[kind] {

@@ -48,6 +48,9 @@ const ruleKeysOutlastDoubt versionRule = 7
 // Applications get logout tokens for swept sessions too, and after their own deletion.
 const ruleLossesAreAnnounced versionRule = 7
 
+// ruleFormerHoldingsAreMarked: the roles and groups that somebody with a second factor loses are remembered for a later reset.
+const ruleFormerHoldingsAreMarked versionRule = 7
+
 // ruleNodesAreAnnounced: every node that joins or leaves the cluster gets an audit entry.
 const ruleNodesAreAnnounced versionRule = 7
 

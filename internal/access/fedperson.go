@@ -27,11 +27,28 @@ func AdmitAtSites(r *store.Reader, u iam.User, p iam.SitePerson) Decision {
 
 // lostEveryProvider tells whether somebody could sign in only through identity providers, of which none is left and enabled.
 func lostEveryProvider(r *store.Reader, u iam.User) bool {
+	if !hasNoWayToSignIn(r, u) {
+		return false
+	}
+	return len(r.LinksOf(u.ID)) > 0 || r.RuleMarks(u.ID).LostProvider || r.SitePerson(u.ID).LostProvider || showsFormerProvider(r, u)
+}
+
+// hasNoWayToSignIn tells whether an account of this cluster has no password, no passkey and no enabled provider.
+func hasNoWayToSignIn(r *store.Reader, u iam.User) bool {
 	if !iam.Unusable(u.PasswordHash) || u.Fed || u.OwningDirectory != "" || hasEnabledLink(r, u.ID) {
 		return false
 	}
-	hadProvider := len(r.LinksOf(u.ID)) > 0 || r.RuleMarks(u.ID).LostProvider || r.SitePerson(u.ID).LostProvider || showsFormerProvider(r, u)
-	return hadProvider && !slices.ContainsFunc(r.FactorsOf(u.ID), func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey })
+	return !slices.ContainsFunc(r.FactorsOf(u.ID), func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey })
+}
+
+// SignedInByFormerProvider tells whether a user's sign-in at that time came through a provider that they no longer have: they had no
+// password then, and have no way to sign in now.
+func SignedInByFormerProvider(r *store.Reader, u iam.User, at iam.Time) bool {
+	if !hasNoWayToSignIn(r, u) || len(r.LinksOf(u.ID)) > 0 {
+		return false
+	}
+	marks := r.RuleMarks(u.ID)
+	return !marks.LostPasskey && at >= max(u.PasswordChangedAt, marks.PasswordRemovedAt)
 }
 
 // showsFormerProvider recognizes the users of a provider that was deleted before command version 7, which left no mark. They never had a

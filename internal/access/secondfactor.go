@@ -43,11 +43,33 @@ func StrengthOfToken(acr string, amr []string) Strength {
 	return Strength{ACR: acr}
 }
 
-// ResetNeedsSetupCode tells whether the password alone must not replace the user's second factors, because the account or one of the
-// user's applications requires a second factor. It may read all clients, so commands must not call it.
-func ResetNeedsSetupCode(r *store.Reader, u iam.User) bool {
+// HasFactorToReset tells whether a user has a second factor here or at a site, or has yet to replace one.
+func HasFactorToReset(r *store.Reader, u iam.User) bool {
 	hasOneAtSite := slices.ContainsFunc(r.SitePerson(u.ID).Uses, func(use iam.SiteUse) bool { return use.FactorIndex != 0 })
-	hadFactor := u.AwaitsFactor || HasSecondFactor(r, u.ID) || hasOneAtSite
+	return u.AwaitsFactor || HasSecondFactor(r, u.ID) || hasOneAtSite
+}
+
+// withFormerHoldings returns a user with the roles and groups that they have lost, as far as these still exist.
+func withFormerHoldings(r *store.Reader, u iam.User) iam.User {
+	for _, id := range r.RuleMarks(u.ID).FormerHoldings {
+		if _, isRole := r.Role(id); isRole {
+			u.Roles = iam.SortedIDs(append(slices.Clone(u.Roles), id))
+		}
+		if _, isGroup := r.Group(id); isGroup {
+			u.Groups = iam.SortedIDs(append(slices.Clone(u.Groups), id))
+		}
+	}
+	return u
+}
+
+// ResetNeedsSetupCode tells whether the password alone must not replace the user's second factors, because the account or one of the
+// user's applications requires a second factor. Former roles and groups count too, because they may be given back. It may read all
+// clients, so commands must not call it.
+func ResetNeedsSetupCode(r *store.Reader, u iam.User) bool {
+	hadFactor := HasFactorToReset(r, u)
+	if hadFactor {
+		u = withFormerHoldings(r, u)
+	}
 	u.AwaitsFactor = false
 	standing := StandingOf(Moment{State: r, Now: r.Now(), Version: Latest}, u)
 	if standing.NeedsSecondFactor(nil) {

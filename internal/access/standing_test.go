@@ -3,6 +3,7 @@ package access_test
 import (
 	"testing"
 
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testorg"
@@ -23,6 +24,35 @@ func TestResetNeedsSetupCodeWhereACodeOpensAClient(t *testing.T) {
 			client.Active = false
 			if got := access.StandingOf(m, u).NeedsSecondFactor([]iam.Client{client}); got != want {
 				t.Errorf("passwords %s: a disabled client counts: %t", mode, got)
+			}
+		})
+	}
+}
+
+func TestResetNeedsSetupCodeAfterLeavingAGroup(t *testing.T) {
+	org := testorg.New(t)
+	org.Must(t, &fsm.Activate{Version: fsm.Version()})
+	engineers := org.Group(iam.Group{Name: "Engineers"})
+	client := iam.Client{ClientID: "switch"}
+	client.Protocol = iam.ProtocolLDAP
+	client.Passwords = iam.PasswordsWithCode
+	client.AllowedGroups = []iam.ID{engineers.ID}
+	org.Client(client)
+	for _, c := range []struct {
+		group iam.Group
+		want  bool
+	}{
+		{engineers, true},
+		{org.Group(iam.Group{Name: "Network", Parents: []iam.ID{engineers.ID}}), true},
+		{org.Group(iam.Group{Name: "Sales"}), false},
+	} {
+		u := org.User(iam.User{Username: "of-" + c.group.Name, Groups: []iam.ID{c.group.ID}})
+		org.AddAuthenticatorApp(u)
+		u.Groups = nil
+		u = org.User(u)
+		org.Read(func(m access.Moment) {
+			if got := access.ResetNeedsSetupCode(m.State, u); got != c.want {
+				t.Errorf("a former member of %s needs a setup code: %t", c.group.Name, got)
 			}
 		})
 	}

@@ -192,7 +192,13 @@ type Link struct {
 	Stamp    PasswordStamp    `cbor:"740,keyasint,omitzero"`
 	Answered uint64           `cbor:"741,keyasint,omitempty"`
 	Checksum PasswordChecksum `cbor:"742,keyasint,omitzero"`
+	// Subgroups are the DNs of the nested directory groups through which the person has roles, one a line. If a role is lost, they tell a
+	// removal from a subgroup that was only hidden.
+	Subgroups string `cbor:"1192,keyasint,omitempty"`
 }
+
+// MaxSubgroupsSize bounds Link.Subgroups, in bytes.
+const MaxSubgroupsSize = 16 << 10
 
 // PasswordChecksum shows a new password in a directory that does not date passwords. It is keyed, and so short that it fits countless
 // passwords, so nobody can recover a password from it.

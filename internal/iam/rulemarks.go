@@ -22,6 +22,12 @@ type RuleMarks struct {
 	LostProvider bool `cbor:"1180,keyasint,omitempty"`
 	// LostPasskey says that a user without a password has lost a passkey, which explains how they could sign in without a provider.
 	LostPasskey bool `cbor:"1190,keyasint,omitempty"`
+	// FormerHoldings are the last roles and groups that a user lost while they had a second factor, newest first.
+	FormerHoldings []ID `cbor:"1192,keyasint,omitempty"`
+	// SecretRevived says that a client's secret was replaced by keys, and that an earlier release let it work again.
+	SecretRevived bool `cbor:"1193,keyasint,omitempty"`
+	// OriginsAdopted, of the settings, says that the audit log of earlier releases was searched for lost providers and revived secrets.
+	OriginsAdopted bool `cbor:"1194,keyasint,omitempty"`
 	// Returned is the SessionsFrom that a client got when it returned to this site. That one ends no keys of people.
 	Returned uint64 `cbor:"1191,keyasint,omitempty"`
 	// Unvouched says that the audit log has announced that no provider vouches for a user. One provider can have too many users for the

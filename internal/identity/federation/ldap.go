@@ -40,6 +40,7 @@ type Person struct {
 type Found struct {
 	Identity
 	Roles     []iam.ID // that the groups of the person stand for
+	Subgroups string   // see iam.Link
 	InNoGroup bool     // the provider uses groups, and none was found
 	// Emails and Usernames are all that the entry has. Identity has the first of each, but servers may list them in any order.
 	Emails, Usernames []string
@@ -209,7 +210,7 @@ func (d *directory) describe(e *ldap.Entry) (found Found, err error) {
 	if found.Identity, err = identityOf(e); err != nil || !d.needsGroups() {
 		return found, err
 	}
-	groups, err := d.groupsOf(e)
+	groups, nesting, err := d.groupsOf(e)
 	if err != nil {
 		return found, err
 	}
@@ -217,6 +218,7 @@ func (d *directory) describe(e *ldap.Entry) (found Found, err error) {
 	if d.SyncGroups {
 		found.Groups = d.synced(groups)
 	}
+	found.Subgroups = d.subgroupsGivingAccess(groups, nesting)
 	found.Roles, err = d.rolesFor(groups)
 	return found, err
 }

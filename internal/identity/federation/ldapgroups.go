@@ -66,28 +66,30 @@ func (d *directory) groupBase() string { return cmp.Or(d.Directory.GroupBase, d.
 
 // groupsOf returns the groups of a person and all that these are inside, with one search for each level. That works at every
 // server, whereas Active Directory's matching rule in chain misses the primary group and takes seconds in large domains.
-func (d *directory) groupsOf(person *ldap.Entry) (groupSet, error) {
+func (d *directory) groupsOf(person *ldap.Entry) (groupSet, groupNesting, error) {
 	direct, err := d.searchGroups(listing(person.DN) + posixMembership(person))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	primary, err := d.primaryGroup(person)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	set := groupSet{}
+	nesting := groupNesting{}
 	for level := set.add(slices.Concat(direct, primary, namedGroups(person))); len(level) > 0; {
 		if len(set) > maxGroups {
-			return nil, errManyGroups
+			return nil, nil, errManyGroups
 		}
 		some := level[:min(len(level), membersAtOnce)]
 		outer, err := d.searchGroups(listing(some...))
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
+		nesting.addInner(outer, some...)
 		level = append(level[len(some):], set.add(outer)...) // a cycle adds nothing new
 	}
-	return set, nil
+	return set, nesting, nil
 }
 
 // uniqueMemberClasses are those of the groups that list their members in uniqueMember. OpenLDAP is usually set up without an index

@@ -113,7 +113,7 @@ func (d *directory) testPerson(r *Report, name string, now time.Time) {
 	if !found.Stamp.Exact && found.storedPassword == "" {
 		r.Add("password date", "not shown. Unless the directory dates new passwords, as OpenLDAP does with the ppolicy overlay, Keystone notices one only when the person signs in with it", nil)
 	}
-	groups, err := d.groupsOf(entry)
+	groups, _, err := d.groupsOf(entry)
 	var names []string
 	for _, g := range groups {
 		names = append(names, cmp.Or(firstValue(g.DN), g.DN))

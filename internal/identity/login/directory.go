@@ -115,6 +115,9 @@ func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, kno
 		theirs, err = s.takeNames(ctx, a.Origin, theirs, v.provider, v.found)
 	}
 	if err == nil {
+		err = s.noteSubgroups(ctx, theirs.ID, v.provider.ID, v.found)
+	}
+	if err == nil {
 		answer := fsm.NoteDirectoryAnswer{Link: link, Stamp: v.found.Stamp}
 		if problem := s.noteForSites(ctx, answer, a.Password); problem != nil { // the person still signs in here
 			s.Federation.Log.Warn("the LDAP directory accepted a user's password, but Keystone could not update the copy of the account that it sends to remote sites. "+

@@ -193,6 +193,7 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 	}
 	if standing.Present && err == nil {
 		_, err = s.takeNames(ctx, system, user, asked.Provider, standing.Found)
+		err = cmp.Or(err, s.noteSubgroups(ctx, user.ID, asked.Provider.ID, standing.Found))
 	}
 	if !standing.Present && signedIn {
 		_, problem := s.State.Propose(ctx, system, &fsm.EndSessions{User: user.ID})

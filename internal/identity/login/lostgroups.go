@@ -3,9 +3,12 @@ package login
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/federation"
+	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -35,6 +38,14 @@ func (s *Service) lostGroups(p iam.Provider, u iam.User, found federation.Found)
 				lost = append(lost, g.DN)
 			}
 		}
+		if link, _ := r.Link(u.ID, p.ID); len(lost) > 0 {
+			current := strings.Split(found.Subgroups, "\n")
+			for dn := range strings.SplitSeq(link.Subgroups, "\n") {
+				if !slices.Contains(current, dn) {
+					lost = append(lost, dn)
+				}
+			}
+		}
 		kept := map[iam.ID]bool{}
 		for _, named := range found.Groups {
 			g, _ := r.GroupOfProvider(p.ID, named.Key)
@@ -48,4 +59,15 @@ func (s *Service) lostGroups(p iam.Provider, u iam.User, found federation.Found)
 		return nil
 	})
 	return lost
+}
+
+// noteSubgroups stores the subgroups of a directory's answer for lostGroups. Call it after the answer's roles were applied.
+func (s *Service) noteSubgroups(ctx context.Context, user, provider iam.ID, found federation.Found) error {
+	link, linked, err := state.Get(s.State, func(r *store.Reader) (iam.Link, bool) { return r.Link(user, provider) })
+	if err != nil || !linked || link.Subgroups == found.Subgroups || !s.canSuspend() {
+		return err
+	}
+	link.Subgroups = found.Subgroups
+	_, err = s.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.NoteSubgroups{Link: link})
+	return err
 }

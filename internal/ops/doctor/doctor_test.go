@@ -119,6 +119,11 @@ func TestEachFinding(t *testing.T) {
 		{"no_redundancy", func(p *patient) { p.cluster.Nodes[2].Role = "nonvoter" }},
 		{"no_redundancy", func(p *patient) { p.cluster.Nodes = p.cluster.Nodes[:1] }},
 		{"", func(p *patient) { p.cluster.Nodes, p.local.Alone = p.cluster.Nodes[:1], true }},
+		{"client_secret_revived billing", func(p *patient) {
+			c := iam.Client{ID: iam.NewID(), ClientID: "billing", Active: true}
+			p.tx.PutClient(c)
+			p.tx.PutRuleMarks(iam.RuleMarks{Subject: c.ID, SecretRevived: true})
+		}},
 		{"protected_opened_by_help_desk ada", func(p *patient) {
 			scope, _ := iam.BuiltInScope(iam.ScopeSupportUsers)
 			desk := iam.Client{ID: iam.NewID(), ClientID: "tickets", Active: true, Scopes: []iam.ID{scope.ID}}

@@ -133,6 +133,7 @@ var warningTexts = []text{
 		"keystone role update admin --second-factor", "people/factors.html",
 	},
 	openedByHelpDeskText,
+	revivedSecretText,
 	{certificateExpiring, warning, "The TLS certificate expires on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
 	{
 		samlCertificateEnding, warning, "Keystone's SAML certificate is valid only until %s.", "Create and publish a new certificate, and give it to every SAML application.",

@@ -40,6 +40,7 @@ type Jobs struct {
 	lookedForClients iam.Time // that are abandoned
 	lookedForUsers   iam.Time // who are inactive
 	warnedOfGap      iam.Time // that began then
+	origins          originSearch
 }
 
 // Run does the duties until ctx ends, which is when this node no longer leads.
@@ -64,7 +65,7 @@ func (s *Jobs) round(ctx context.Context) error {
 	}
 	// One that fails keeps none of the others from its work.
 	var failed []error
-	for _, duty := range []func(context.Context) error{s.activate, s.completeScopes, s.createDelegationRoles, s.settle, s.assignPosix, s.keepKey, s.keepBeside, s.reseal, s.resealData, s.finishSignOuts, s.reviewSessions, s.expire, s.dropClients, s.disableInactive, s.keepAudit} {
+	for _, duty := range []func(context.Context) error{s.activate, s.completeScopes, s.createDelegationRoles, s.settle, s.assignPosix, s.keepKey, s.keepBeside, s.reseal, s.resealData, s.finishSignOuts, s.reviewSessions, s.adoptAuditedOrigins, s.expire, s.dropClients, s.disableInactive, s.keepAudit} {
 		failed = append(failed, duty(ctx))
 	}
 	return errors.Join(failed...)

@@ -25,7 +25,8 @@ import (
 // Org is an organization. Its methods return the rows as they were stored, and fail the test if a command is refused.
 type Org struct {
 	*teststate.State
-	View *view.View
+	View   *view.View
+	Sealer *secret.Sealer
 
 	t testing.TB
 }
@@ -34,9 +35,10 @@ type Org struct {
 func New(t testing.TB) *Org {
 	t.Helper()
 	state, cluster := teststate.New(t), secret.NewClusterSecret()
+	sealer := secret.NewSealer(cluster)
 	marker := secret.NewMarker(cluster)
 	memory, err := view.New(view.Config{
-		Open: secret.NewSealer(cluster).Open, Marks: token.Marks{Make: marker.Make, Check: marker.Check},
+		Open: sealer.Open, Marks: token.Marks{Make: marker.Make, Check: marker.Check},
 		Own: settings.Defaults(), Fatal: func(err error) { t.Error(err) },
 	}, state.Store)
 	if err != nil {
@@ -44,7 +46,7 @@ func New(t testing.TB) *Org {
 	}
 	state.OnCommit(memory.Commit)
 	state.Must(t, &fsm.Initialize{Roles: []iam.Role{{ID: iam.NewID(), Name: "user"}}, Settings: settings.Defaults().First()})
-	return &Org{State: state, View: memory, t: t}
+	return &Org{State: state, View: memory, Sealer: sealer, t: t}
 }
 
 // Read calls fn with the current state and time.

@@ -159,6 +159,37 @@ func TestLosingSomeDirectoryGroups(t *testing.T) {
 	s.wantBinds("after a removal from the group", false)
 }
 
+func TestHiddenSubgroupEndsNoKeys(t *testing.T) {
+	testcluster.InParallel(t)
+	s := newStaff(t, 1, time.Hour)
+	dn := func(name string) string { return "cn=" + name + ",dc=example,dc=org" }
+	for name, member := range map[string]string{"Others": s.dn(), "Team": s.dn(), "Department": dn("Team"), "Division": dn("Department")} {
+		group := ldap.NewAddRequest(dn(name), nil)
+		group.Attribute("objectClass", []string{"groupOfNames"})
+		group.Attribute("member", []string{member, dn("placeholder")})
+		s.directory.change(t, func(conn *ldap.Conn) error { return conn.Add(group) })
+	}
+	s.configure(api.ProviderSettings{GroupRoles: api.To([]string{"editor=" + dn("Division")})})
+	signIn := func() {
+		s.must(s.Leader().Client().Login(t.Context(), api.TokenRequest{Username: s.name, Password: testcluster.Password}))
+	}
+	signIn()
+	for _, name := range []string{"Team", "Department"} {
+		s.hide(dn(name), true)
+		s.wantBinds(name+" is hidden", false)
+		s.hide(dn(name), false)
+		signIn()
+		s.wantBinds(name+" is shown again", true)
+	}
+	for _, edit := range []func(*ldap.ModifyRequest, string, []string){(*ldap.ModifyRequest).Delete, (*ldap.ModifyRequest).Add} {
+		change := ldap.NewModifyRequest(dn("Team"), nil)
+		edit(change, "member", []string{s.dn()})
+		s.directory.change(t, func(conn *ldap.Conn) error { return conn.Modify(change) })
+		signIn()
+	}
+	s.wantBinds("after a removal from the subgroup", false)
+}
+
 func TestDirectoryBrake(t *testing.T) {
 	testcluster.InParallel(t)
 	s := newStaff(t, 5, 200*time.Millisecond)

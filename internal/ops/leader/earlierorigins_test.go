@@ -1,0 +1,98 @@
+package leader_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testorg"
+	"github.com/keystone-auth/keystone/store"
+)
+
+func TestAdoptsAuditedOrigins(t *testing.T) {
+	org := testorg.New(t)
+	org.Must(t, &fsm.Activate{Version: 6})
+	wantStatus := usersOfADeletedProvider(t, org)
+	rotate := func(c iam.Client) {
+		digest := secret.DigestOf(iam.NewID().String())
+		org.Must(t, &fsm.RotateSecret{ID: c.ID, Digest: digest[:]})
+	}
+	revive := func(name string) iam.Client {
+		c := org.Client(iam.Client{ClientID: name})
+		c.KeysURI = "https://app.example/keys"
+		c = org.Client(c)
+		c.KeysURI = ""
+		c = org.Client(c)
+		org.Advance(iam.Time(time.Minute.Microseconds()))
+		return c
+	}
+	org.Client(iam.Client{ClientID: "plain"})
+	revive("unused")
+	rotate(revive("rotated"))
+	used := revive("used")
+	org.Must(t, &fsm.RecordUse{Uses: []fsm.Use{{ID: used.ID, Requests: 1, Last: org.Now()}}})
+
+	jobs := build(t, org.State, org.Sealer)
+	round(jobs)
+
+	wantSecret := func(name string, works, reported bool) {
+		org.Read(func(m access.Moment) {
+			c, _ := m.State.ClientByClientID(name)
+			if marked := m.State.RuleMarks(c.ID).SecretRevived; fsm.HasOwnSecret(c) != works || marked != reported {
+				t.Errorf("%s has a secret: %t; it is reported: %t", name, fsm.HasOwnSecret(c), marked)
+			}
+		})
+	}
+	wantSecret("plain", true, false)
+	wantSecret("unused", false, false)
+	wantSecret("rotated", true, false)
+	wantSecret("used", true, true)
+	rotate(used)
+	wantSecret("used", true, false)
+	org.Read(func(m access.Moment) {
+		for id, want := range wantStatus {
+			u, _ := m.State.User(id)
+			got := access.StandingOf(m, u).Status
+			announced := m.State.RuleMarks(id).Unvouched
+			if got != want || announced == (want == access.Admitted) {
+				t.Errorf("%s: %s, announced: %t", u.Username, got, announced)
+			}
+		}
+	})
+	applied := org.FSM.Applied()
+	round(build(t, org.State, org.Sealer))
+	if org.FSM.Applied() != applied {
+		t.Error("the next leader does it again")
+	}
+}
+
+// usersOfADeletedProvider returns the status that each user must have after the upgrade.
+func usersOfADeletedProvider(t *testing.T, org *testorg.Org) map[iam.ID]access.Decision {
+	p := iam.Provider{ID: iam.NewID(), Name: "social", Title: "Social", Kind: iam.ProviderOIDC, Issuer: "https://social.example", ClientID: "x"}
+	org.Must(t, &fsm.PutProvider{Provider: p})
+	linked := org.User(iam.User{Username: "linked"})
+	withPassword := org.User(iam.User{Username: "with-password", PasswordHash: "hash"})
+	onlyKeys := org.User(iam.User{Username: "only-keys"})
+	formerPassword := org.User(iam.User{Username: "former-password"})
+	org.Advance(iam.Time(time.Minute.Microseconds()))
+	formerPassword.PasswordChangedAt = org.Now()
+	if _, err := org.Store.Update(func(tx *store.Tx) error {
+		tx.PutUser(formerPassword)
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	for _, u := range []iam.User{linked, withPassword, formerPassword} {
+		org.Must(t, &fsm.LinkIdentity{Link: iam.Link{User: u.ID, Provider: p.ID, Subject: u.Username}})
+	}
+	org.Must(t, &fsm.DeleteProvider{ID: p.ID})
+	return map[iam.ID]access.Decision{
+		linked.ID:         access.ProviderWithdrawn,
+		formerPassword.ID: access.ProviderWithdrawn,
+		withPassword.ID:   access.Admitted,
+		onlyKeys.ID:       access.Admitted,
+	}
+}
