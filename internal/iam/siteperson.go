@@ -192,3 +192,15 @@ func (c Client) WithSiteLock(locked bool) Client {
 	}
 	return c
 }
+
+// OfType returns the end of a type of second factor or of SSH keys, and nil for any other type.
+func (e *CredentialEnds) OfType(t CredentialType) *uint64 {
+	return map[CredentialType]*uint64{
+		TypeAuthenticatorApp: &e.Apps,
+		TypePasskey:          &e.Passkeys,
+		TypeRecoveryCodes:    &e.RecoveryCodes,
+		TypeEmailCodes:       &e.EmailCodes,
+		TypeSMSCodes:         &e.SMSCodes,
+		TypeSSHKey:           &e.SSHKeys,
+	}[t]
+}

@@ -19,6 +19,8 @@ var (
 type deviceLoss struct {
 	password    bool
 	credentials []access.Credential
+	// atSites are the types that the person may have set up at a site, where the center can't see them.
+	atSites []iam.CredentialType
 	// needsReset says that the credentials can't be removed one by one: they include the last second factor, or the only way in.
 	needsReset bool
 }
@@ -47,6 +49,11 @@ func planDeviceLoss(w waysIn, onDevice []string) (loss deviceLoss, err error) {
 				"or the ID of one of this person's second factors or SSH keys")
 		}
 	}
+	for _, t := range deviceTypes {
+		if w.hasSites && slices.Contains(onDevice, string(t)) && !w.has(t) { // sites follow a removal here anyway
+			loss.atSites = append(loss.atSites, t)
+		}
+	}
 	losesLast := func(types ...iam.CredentialType) bool {
 		return hasType(loss.credentials, types...) && !hasType(kept, types...)
 	}
@@ -61,7 +68,7 @@ func (l deviceLoss) actions() (all []access.Action) {
 	if l.password {
 		all = append(all, access.CreateSetupLink)
 	}
-	if len(l.credentials) > 0 {
+	if len(l.credentials) > 0 || len(l.atSites) > 0 {
 		all = append(all, access.RemoveFactors)
 	}
 	return all
@@ -92,6 +99,11 @@ func (s *Service) ReportLostDevice(ctx context.Context, t Target, onDevice []str
 			}
 		}
 	}
+	if len(loss.atSites) > 0 {
+		if done.Index, err = s.removeLostAtSites(ctx, t, loss.atSites); err != nil {
+			return done, err
+		}
+	}
 	if loss.password { // before a reset, after which it would open the account alone
 		if err := s.removeLostPassword(ctx, t, before, &done); err != nil {
 			return done, err
@@ -111,6 +123,19 @@ func (s *Service) removeLostCredential(ctx context.Context, t Target, c access.C
 		return s.RemoveFactorOf(ctx, t, c.ID)
 	}
 	res, err := s.on(ctx, t, access.RemoveFactors, func(u iam.User) (fsm.Command, error) { return &fsm.RemoveSSHKey{User: u.ID, ID: c.ID}, nil })
+	return res.Index, err
+}
+
+// removeLostAtSites ends all of the person's credentials at sites while an unfinished upgrade allows nothing finer.
+func (s *Service) removeLostAtSites(ctx context.Context, t Target, types []iam.CredentialType) (uint64, error) {
+	res, err := s.on(ctx, t, access.RemoveFactors, func(u iam.User) (fsm.Command, error) {
+		cmd := &fsm.EndSiteCredentials{User: u.ID, Only: types}
+		meta, err := s.State.Store.Meta()
+		if meta.Needs < fsm.Needs(cmd) {
+			cmd = &fsm.EndSiteCredentials{User: u.ID, WithFactors: true}
+		}
+		return cmd, err
+	})
 	return res.Index, err
 }
 

@@ -25,11 +25,12 @@ type Recovery struct {
 
 // waysIn is how a person can sign in at one moment.
 type waysIn struct {
-	user        iam.User
-	credentials []access.Credential
-	obstacle    access.Decision
-	inDirectory bool
-	hasSites    bool // so that they may have a password there, even without one here
+	user          iam.User
+	credentials   []access.Credential
+	obstacle      access.Decision
+	inDirectory   bool
+	hasSites      bool // so that they may have a password there, even without one here
+	isSentToSites bool
 }
 
 func (w waysIn) has(types ...iam.CredentialType) bool { return hasType(w.credentials, types...) }
@@ -53,11 +54,12 @@ func (s *Service) readWaysIn(ctx context.Context, id iam.ID) (w waysIn, err erro
 		}
 		now := s.Login.Now()
 		w = waysIn{
-			user:        u,
-			credentials: access.CredentialsOf(access.Moment{State: r, Now: now, Version: access.Latest}, id),
-			obstacle:    access.SignInObstacle(r, u, now),
-			inDirectory: access.OwnerOf(r, u).IsDirectory(),
-			hasSites:    r.HasSites() && r.ActiveCommands() >= iam.SiteCredentialsSince,
+			user:          u,
+			credentials:   access.CredentialsOf(access.Moment{State: r, Now: now, Version: access.Latest}, id),
+			obstacle:      access.SignInObstacle(r, u, now),
+			inDirectory:   access.OwnerOf(r, u).IsDirectory(),
+			hasSites:      r.HasSites() && r.ActiveCommands() >= iam.SiteCredentialsSince,
+			isSentToSites: len(access.SitesSelecting(r, u, 1)) > 0 && !access.StaysAtCenter(r, u),
 		}
 		return nil
 	})
@@ -173,6 +175,10 @@ func stepsAfterRecovery(before, after waysIn) (steps []string) {
 	}
 	if before.has(secondFactorTypes...) && !after.has(secondFactorTypes...) && !after.user.AwaitsFactor {
 		steps = append(steps, "The account has no passkey or other second factor now. Ask the person to set one up right away.")
+	}
+	if after.isSentToSites {
+		steps = append(steps, "Sites remove the same kinds of credentials with their next feed, including those that were set up there. "+
+			"A new password works at a site only after a further feed. The site's administrator can give the person a reset link or a setup code.")
 	}
 	if before.has(iam.TypeDevicePassword) {
 		steps = append(steps, "The person needs new device passwords, such as the one for Wi-Fi, on their other devices too.")

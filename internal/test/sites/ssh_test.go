@@ -53,6 +53,16 @@ func TestSSHKeysAtASite(t *testing.T) {
 	f.carry(s)
 	s.hasSSHKeys("noor", "cabin")
 
+	loseDevice := func(with string) {
+		must(f.admin().ReportLostDevice(ctx, "noor", api.LostDeviceRequest{OnDevice: []string{with}}))(t)
+		f.carry(s)
+	}
+	loseDevice("passkey")
+	s.hasSSHKeys("noor", "cabin")
+	loseDevice("ssh_key") // which the center has never seen
+	s.hasSSHKeys("noor")
+
+	s.addNamedSSHKey("noor", "cabin")
 	must(f.admin().LockDownUser(ctx, "noor"))(t)
 	f.setActive("noor", true)
 	f.carry(s)

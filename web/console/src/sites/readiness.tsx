@@ -11,6 +11,8 @@ import { ShowMore, byCursor, people } from "./parts";
 
 type User = Schemas["User"];
 
+export const useUserSites = ({ id, fed }: User) => useQuery({ queryKey: ["user sites", id], queryFn: () => must(call.GET("/api/v1/admin/users/{id}/sites", { params: { path: { id } } })), enabled: !fed });
+
 // Readiness lists who could not sign in at a site today.
 export function Readiness({ id }: { id: string }) {
 	const query = useInfiniteQuery({
@@ -58,8 +60,7 @@ const endCredentials = (user: User): Action => ({
 
 // UserSites says at which sites a user could sign in today. It is empty for somebody whom no site selects.
 export function UserSites({ user }: { user: User }) {
-	const { id } = user;
-	const { data } = useQuery({ queryKey: ["user sites", id], queryFn: () => must(call.GET("/api/v1/admin/users/{id}/sites", { params: { path: { id } } })), enabled: !user.fed });
+	const { data } = useUserSites(user);
 	if (!data || (data.sites.length === 0 && !data.password_set_at)) {
 		return null;
 	}

@@ -2,6 +2,7 @@ import { ShieldCheck, Smartphone } from "lucide-react";
 import { useState } from "react";
 import { api, call, must, type Schemas } from "../api/client";
 import { allows } from "../api/may";
+import { useUserSites } from "../sites/readiness";
 import type { Action } from "../ui/actions";
 import { Check, FieldGroup } from "../ui/form";
 import { Facts } from "../ui/sheet";
@@ -17,6 +18,7 @@ type Credential = Schemas["Credential"];
 
 const secondFactors = ["passkey", "authenticator_app", "email_codes", "sms_codes"];
 const outlastSignOut = [...secondFactors, "recovery_codes", "ssh_key"];
+const setUpAtSites = { authenticator_app: "Authenticator app", passkey: "Passkey", recovery_codes: "Recovery codes", ssh_key: "SSH key" };
 
 export const useCredentials = (user: User) => api.useQuery("get", "/api/v1/admin/users/{id}/credentials", pathOf(user));
 
@@ -49,6 +51,7 @@ function needsReset(user: User, all: Credential[], lost: string[]): boolean {
 function OnDevice({ user }: { user: User }) {
 	const [lost, setLost] = useState<string[]>(); // undefined until something is selected
 	const mayRemove = allows(user, "remove_factors") && allows(user, "create_setup_link");
+	const hasSites = Boolean(useUserSites(user).data?.sites.length);
 	const toggle = (value: string) => {
 		const next = lost?.includes(value) ? lost.filter((other) => other !== value) : [...(lost ?? []), value];
 		setLost(next.length > 0 ? next : undefined);
@@ -64,6 +67,11 @@ function OnDevice({ user }: { user: User }) {
 							.filter(({ type }) => outlastSignOut.includes(type))
 							.map((one) => (
 								<Check key={one.id} label={titleOf(one)} hint={one.created_at ? `Added ${exactly(one.created_at)}` : undefined} {...box(one.id ?? one.type)} />
+							))}
+						{Object.entries(setUpAtSites)
+							.filter(([type]) => hasSites && !credentials.some((one) => one.type === type))
+							.map(([type, title]) => (
+								<Check key={type} label={`${title} for a site`} {...box(type)} />
 							))}
 						<Check label="None of these" name="nothing" checked={lost?.length === 0} onChange={({ target }) => setLost(target.checked ? [] : undefined)} />
 					</FieldGroup>
