@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/search"
@@ -33,7 +34,7 @@ func (f *userFacts) appendText(text []byte) []byte {
 		all |= c
 		text[begin+i] = lower[c]
 	}
-	if all < 0x80 {
+	if all < 0x80 && !slices.Contains(text[begin:], '\'') {
 		return text
 	}
 	return append(text[:begin], search.Fold(string(text[begin:]))...)

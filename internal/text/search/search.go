@@ -9,9 +9,9 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// plainLetters replaces the letters that Unicode does not split into a base letter and an accent.
+// plainLetters replaces the letters that Unicode does not split into a base letter and an accent, and drops apostrophes.
 var plainLetters = strings.NewReplacer(
-	"ß", "ss", "æ", "ae", "œ", "oe", "þ", "th", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "ħ", "h", "ı", "i", "ς", "σ", "’", "'", "ʼ", "'",
+	"ß", "ss", "æ", "ae", "œ", "oe", "þ", "th", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "ħ", "h", "ı", "i", "ς", "σ", "'", "", "’", "", "ʼ", "",
 )
 
 // Fold returns the form in which texts are compared.
@@ -22,7 +22,9 @@ func Fold(text string) string {
 
 // dropAccent keeps the marks of scripts such as Devanagari and Thai, where they are vowels.
 func dropAccent(r rune) rune {
-	if r >= '\u0300' && r <= '\u036f' {
+	isAccent := r >= '\u0300' && r <= '\u036f'
+	isHebrewOrArabicMark := r >= '\u0591' && r <= '\u0670' && unicode.Is(unicode.Mn, r)
+	if isAccent || isHebrewOrArabicMark {
 		return -1
 	}
 	return r
@@ -30,11 +32,25 @@ func dropAccent(r rune) rune {
 
 // Words returns the folded words that a text must contain to match a query. There is always at least one.
 func Words(query string) []string {
-	words := strings.FieldsFunc(Fold(query), func(r rune) bool { return unicode.IsSpace(r) || r == ',' })
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,<>"`, r) } // as in "King, Ada" <ada@example.org>
+	words := strings.FieldsFunc(spaceOutSyllables(Fold(query)), isSeparator)
 	if len(words) == 0 { // a comma alone must not find everybody
 		return []string{query}
 	}
 	return words
+}
+
+// spaceOutSyllables makes a word of each Chinese character and Korean syllable, because such names are typed without a space.
+func spaceOutSyllables(query string) string {
+	var spaced strings.Builder
+	for _, r := range query {
+		if unicode.In(r, unicode.Han, unicode.Hangul) {
+			spaced.WriteString(" " + string(r) + " ")
+		} else {
+			spaced.WriteRune(r)
+		}
+	}
+	return spaced.String()
 }
 
 // Matches tells whether each word of the query is in one of the texts.
