@@ -120,6 +120,9 @@ func openState(folder string) (*state, error) {
 	if err == nil {
 		err = st.populate(now)
 	}
+	if err == nil { // a late flush would count in the measurements
+		err = s.Flush()
+	}
 	return st, errors.Join(err, fatal)
 }
 
