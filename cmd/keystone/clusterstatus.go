@@ -129,7 +129,11 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 		applied, lag := progress(n)
 		rows = append(rows, table.Row{n.Name, n.Role, n.State, n.HTTP, n.Address, n.Version, versions(n), applied, lag, agreement(n), leaseOf(n), freeDisk(n), clockOffset(n)})
 	}
-	if err := cli.Present(cmd, status, table.Row{"node", "role", "state", "http", "cluster", "version", "commands/format", "applied", "lag", "state hash", "lease", "free disk", "clock"}, rows); err != nil {
+	header := table.Row{
+		"node", "role", "state", cli.Optional("http"), cli.Optional("cluster"), "version", cli.Optional("commands/format"), cli.Optional("applied"),
+		"lag", "state hash", "lease", "free disk", "clock",
+	}
+	if err := cli.Present(cmd, status, header, rows); err != nil {
 		return err
 	}
 	if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {

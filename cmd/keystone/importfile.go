@@ -45,7 +45,7 @@ func (i *fileImport) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&i.encoding, "encoding", "", "encoding of the file, such as windows-1251; not needed for Unicode or Windows-1252")
 	f.StringArrayVar(&i.columns, "column", nil, `map a column or attribute to a user field, such as "Staff number=username", or "A=username" for the first column; can be repeated. To ignore it, put nothing after "="`)
 	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "import the file even if Keystone does not understand a column that seems to restrict accounts, such as a status or a second factor. These accounts are imported without the restriction")
-	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "mark every email address in the file as verified; use this only for your organization's own addresses")
+	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "mark every email address in the file as confirmed; use this only for your organization's own addresses")
 	f.StringVar(&i.invite, "invite", "", "create invitation links for imported people who have no password, and append the links to this CSV file")
 }
 

@@ -67,7 +67,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, outcome importer.Out
 		fmt.Fprintf(out, cli.Wording(out, "  %s (%d)\n", "  %s (occurrences in the file: %d)\n"), left.What, left.Count)
 	}
 	if r.UnverifiedAddresses > 0 {
-		fmt.Fprintf(out, "%s not marked as verified in the file. To mark all addresses as verified, add --verify-addresses. "+
+		fmt.Fprintf(out, "%s not marked as confirmed in the file. To mark all addresses as confirmed, add --verify-addresses. "+
 			"Do this only if they belong to your organization.\n", plural.Count(r.UnverifiedAddresses, "email address is", "email addresses are"))
 	}
 	if r.WithoutPassword > 0 {

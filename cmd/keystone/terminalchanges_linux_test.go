@@ -52,7 +52,7 @@ var changesAtTerminal = []terminalChange{
 	{"admin create --username root", `Created the administrator root\.\npassword: \S+\n`},
 	{"user create --username mira --email mira@example.org --group Leads", `Created the user mira\.\npassword: \S+\n.*│ id `},
 	{"user update mira --first-name Mira", `Changed the user mira:\n  first_name: none → "Mira"`},
-	{"user verify-addresses example.org", `Marked \d+ address(?:es)? as verified\.`},
+	{"user verify-addresses example.org", `Marked \d+ address(?:es)? as confirmed\.`},
 	{"user roles mira --add officer", `The roles of mira are now: officer, user\.\nThe role officer requires a second factor\. The user mira has no second factor yet, `},
 	{"user create --username otto --role officer", `Created the user otto\.\nThe role officer requires a second factor\. The user otto has no second factor yet, `},
 	{"user roles otto --add officer --remove officer", `The roles of otto are now: \w+\. All nodes have confirmed\.\n\z`},

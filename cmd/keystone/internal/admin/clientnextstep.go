@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/api"
@@ -19,6 +21,8 @@ func adviseNextStep(cmd *cobra.Command, c api.Client) {
 		cli.Announce(cmd, "\nNext, set up a host as shown above, and log in there."+thenLook, signIns)
 	case c.Protocol.Value == iam.ProtocolLDAP, c.SAML != nil:
 		cli.Announce(cmd, "\nNext, enter these values in the application and sign in there."+thenLook, signIns)
+	case len(c.RedirectURIs) == 0 && slices.Contains(c.GrantTypes, iam.GrantDeviceCode):
+		cli.Announce(cmd, "\nNext, enter these values in the program and sign in there."+thenLook, signIns)
 	case len(c.RedirectURIs) == 0: // otherwise explainConnection has named the next step
 		cli.Announce(cmd, "\nNext, give these values to the service. Every node serves a guide with sample code:\n"+
 			"  /docs/guide/connect/check-tokens.html          if it is an API\n"+

@@ -117,7 +117,7 @@ func providerFlags(f *pflag.FlagSet, r *api.ProviderSettings) {
 	flags.Bool(&r.SAMLEncryption, "saml-encryption", "add an encryption certificate to Keystone's SAML metadata; the identity provider must encrypt with AES-GCM")
 	flags.Bool(&r.SignUp, "sign-up", "create accounts for new people, even if registration is closed")
 	flags.Bool(&r.TrustMFA, "trust-mfa", "if a person used a second factor at the provider, accept it as their second factor in Keystone")
-	flags.Bool(&r.TrustEmail, "trust-email", "treat all email addresses from the provider as verified, even if the provider does not mark them as verified")
+	flags.Bool(&r.TrustEmail, "trust-email", "treat all email addresses from the provider as confirmed, even if the provider does not mark them as confirmed")
 	flags.BoolDefaultTrue(&r.Enabled, "enabled", "whether people can sign in with the provider")
 }
 

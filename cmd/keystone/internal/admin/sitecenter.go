@@ -48,8 +48,9 @@ func listSites(_ context.Context, s siteCall) error {
 	}
 	out := s.cmd.OutOrStdout()
 	header := table.Row{
-		"name", "state", "people", "last contact", cli.Wording(out, "feed as of", "user data as of"), deadlineLabel(out),
-		cli.Wording(out, "pending", "pending\nrevocations"), cli.Wording(out, "blocks", "blocked\nusers"), "profile", cli.Wording(out, "attention", "needs\nattention"),
+		"name", "state", "people", "last contact", cli.Optional(cli.Wording(out, "feed as of", "user data as of")), deadlineLabel(out),
+		cli.Wording(out, "pending", "pending\nrevocations"), cli.Optional(cli.Wording(out, "blocks", "blocked\nusers")),
+		cli.Optional("profile"), cli.Wording(out, "attention", "needs\nattention"),
 	}
 	return cli.Present(s.cmd, all, header, rows)
 }

@@ -98,9 +98,9 @@ func readState(q *client.UserQuery, state string) error {
 		q.Suspended = &yes
 	case "locked":
 		q.Locked = &yes
-	case "verified":
+	case "verified", "confirmed":
 		q.Verified = &yes
-	case "unverified":
+	case "unverified", "unconfirmed":
 		q.Verified = &no
 	case "invited":
 		q.Invited = &yes
@@ -184,7 +184,7 @@ func userState(out io.Writer, u api.User) string {
 		words = append(words, "locked")
 	}
 	if !u.IsVerified && u.Email != "" {
-		words = append(words, "unverified")
+		words = append(words, cli.Wording(out, "unverified", "unconfirmed"))
 	}
 	if u.IsSuperuser {
 		words = append(words, "superuser")
@@ -263,7 +263,7 @@ func userCreateCommand() *cobra.Command {
 	profileFlags(cmd, &r.ProfileChange)
 	flags.StringSlice(&r.Roles, "role", "role to give the user; can be repeated (default: the role for new registrations)")
 	flags.StringArray(&r.Groups, "group", "group to join; can be repeated")
-	flags.Bool(&r.IsVerified, "verified", "mark the email address as verified")
+	flags.Bool(&r.IsVerified, "verified", "mark the email address as confirmed")
 	f.StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
 	cli.SetsField(f, "password", "password-file")
 	flags.Bool(&r.WithoutPassword, "invite", "set no password, and print a link with which the person chooses a password")

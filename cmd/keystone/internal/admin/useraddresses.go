@@ -19,18 +19,18 @@ func userVerifyAddressesCommand() *cobra.Command {
 	var dryRun bool
 	cmd := operator.Command(&cobra.Command{
 		Use:   "verify-addresses DOMAIN...",
-		Short: "Mark the email addresses at your own domains as verified",
-		Long: `Marks users' email addresses as verified if they are at one of the domains that you pass. Pass a domain only if your
+		Short: "Mark the email addresses at your own domains as confirmed",
+		Long: `Marks users' email addresses as confirmed if they are at one of the domains that you pass. Pass a domain only if your
 organization assigns its addresses. The command skips people who registered themselves, because anybody can register
 with any address.
 
 Users may need a verified address for two reasons. Many applications refuse users whose address is unverified. And a
-website behind a proxy gets a user's address from Keystone only if it is verified.`,
+website behind a proxy gets a user's address from Keystone only if it is confirmed.`,
 		Example: `  keystone user verify-addresses example.com --dry-run
   keystone user verify-addresses example.com example.org`,
 		Args: cobra.MinimumNArgs(1),
 	})
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the addresses that would be marked as verified")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the addresses that would be marked as confirmed")
 	cmd.RunE = func(cmd *cobra.Command, domains []string) error {
 		for i, domain := range domains {
 			if domains[i] = strings.ToLower(strings.TrimPrefix(domain, "@")); domains[i] == "" || strings.ContainsAny(domains[i], "@*, ") {
@@ -59,7 +59,7 @@ func verifyAddresses(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 		}
 		if !dryRun {
 			if _, err := c.UpdateUser(ctx, u.ID, api.UpdateUserRequest{IsVerified: new(true)}); err != nil {
-				failures = append(failures, fmt.Errorf("can't mark the address of %s as verified: %w", printable(u.Username), err))
+				failures = append(failures, fmt.Errorf("can't mark the address of %s as confirmed: %w", printable(u.Username), err))
 				continue
 			}
 		}
@@ -68,9 +68,9 @@ func verifyAddresses(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	}
 	addresses := plural.Count(verified, "address", "addresses")
 	if dryRun {
-		fmt.Fprintf(cmd.OutOrStdout(), "%s would be marked as verified. Nothing was changed.\n", addresses)
+		fmt.Fprintf(cmd.OutOrStdout(), "%s would be marked as confirmed. Nothing was changed.\n", addresses)
 	} else {
-		fmt.Fprintf(cmd.OutOrStdout(), "Marked %s as verified.\n", addresses)
+		fmt.Fprintf(cmd.OutOrStdout(), "Marked %s as confirmed.\n", addresses)
 	}
 	return errors.Join(failures...)
 }

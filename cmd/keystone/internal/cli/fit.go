@@ -84,13 +84,30 @@ func fitColumns(columns []columnSize, width int) bool {
 	return true
 }
 
-// printFitted prints a table that is at most so wide, or else labeled lines.
+// printFitted prints a table that is at most so wide. Rows that don't fit follow as labeled lines, and if these are many, all rows do.
 func printFitted(w io.Writer, header table.Row, rows []table.Row, width int) {
-	columns := measureColumns(header, rows)
-	if !fitColumns(columns, width) && len(rows) > 0 {
+	var narrow, wide []table.Row
+	for _, row := range rows {
+		if fitColumns(measureColumns(header, []table.Row{row}), width) {
+			narrow = append(narrow, row)
+		} else {
+			wide = append(wide, row)
+		}
+	}
+	columns := measureColumns(header, narrow)
+	manyAreWide := len(wide) > len(narrow)/4 || (len(wide) > 0 && len(header) <= 2) // two columns describe one thing, which stays together
+	if fit := fitColumns(columns, width); manyAreWide || (!fit && len(rows) > 0) {
 		printLabeled(w, header, rows, width)
 		return
 	}
+	printColumns(w, header, narrow, columns, width)
+	if len(wide) > 0 {
+		fmt.Fprint(w, "\nToo wide for the table:\n\n")
+		printLabeled(w, header, wide, width)
+	}
+}
+
+func printColumns(w io.Writer, header table.Row, rows []table.Row, columns []columnSize, width int) {
 	var configs []table.ColumnConfig
 	var hidden []string
 	for i, c := range columns {
@@ -108,7 +125,8 @@ func printFitted(w io.Writer, header table.Row, rows []table.Row, width int) {
 // printLabeled prints one value a line. In a table of two columns, the first one has the labels.
 func printLabeled(w io.Writer, header table.Row, rows []table.Row, width int) {
 	printValue := func(label, value any) {
-		line := wrapAtSpaces(fmt.Sprintf("%v: %v", label, value), width-len("  "))
+		name := strings.ReplaceAll(fmt.Sprint(label), "\n", " ")
+		line := wrapAtSpaces(fmt.Sprintf("%s: %v", name, value), width-len("  "))
 		fmt.Fprintln(w, strings.ReplaceAll(line, "\n", "\n  "))
 	}
 	for n, row := range rows {

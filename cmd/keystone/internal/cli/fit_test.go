@@ -49,3 +49,17 @@ func TestLongSecretStaysOnOneLine(t *testing.T) {
 		t.Errorf("got:\n%swant:\n%s", &out, want)
 	}
 }
+
+func TestOneWideRowKeepsTheTable(t *testing.T) {
+	long := strings.Repeat("x", 60)
+	rows := []table.Row{{long, long, "no"}}
+	for i := range 10 {
+		rows = append(rows, table.Row{fmt.Sprint("user", i), "-", "no"})
+	}
+	var out strings.Builder
+	printFitted(&out, table.Row{"name", "email", "locked\nout"}, rows, 80)
+	shown := out.String()
+	if !strings.Contains(shown, "| user9 ") || !strings.HasSuffix(shown, "email: "+long+"\nlocked out: no\n") {
+		t.Errorf("got:\n%s", shown)
+	}
+}

@@ -10,9 +10,11 @@ import (
 // synonyms are names that people try for one another. A name with a space is a command in a group.
 var synonyms = [][]string{
 	{"create", "add", "new", "register"},
-	{"delete", "remove", "revoke", "rm", "del"},
-	{"list", "ls"},
+	{"delete", "remove", "revoke", "end", "rm", "del"},
 	{"show", "status", "cluster status", "get", "info", "describe", "view"},
+	{"list", "ls", "search", "find", "show", "status"},
+	{"set-password", "reset-password", "passwd", "password"},
+	{"audit list", "log", "logs"},
 	{"update", "set", "edit", "change", "modify"},
 	{"client", "app", "apps", "application", "applications", "service", "services"},
 	{"user", "person", "people", "account", "accounts"},

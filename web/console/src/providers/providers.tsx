@@ -127,7 +127,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 			)}
 			<SignUp provider={provider} own={kind === "oidc"} />
 			<Check label="Accept the provider's second factor instead of Keystone's" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
-			<Check label="Treat the provider's email addresses as confirmed" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its users’ email addresses but doesn’t mark the addresses as confirmed." />
+			<Check label="Treat the provider's email addresses as confirmed" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its people’s email addresses but doesn’t mark the addresses as confirmed." />
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 		</>
 	);
@@ -175,7 +175,7 @@ function SAMLSettings({ provider }: { provider?: Provider }) {
 			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. Write one ATTRIBUTE=CLAIM per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
 			<Check label="Accept the provider's second factor instead of Keystone's" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
-			<Check label="Treat the provider's email addresses as confirmed" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ addresses. If this is off, the provider’s people can’t get new accounts, and can’t sign in to accounts that SCIM created." />
+			<Check label="Treat the provider's email addresses as confirmed" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its people’s addresses. If this is off, the provider’s people can’t get new accounts, and can’t sign in to accounts that SCIM created." />
 			<Check label="Sign people out of the provider too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. The provider may then sign them out of other applications too." />
 			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="After you turn this on, the provider must reload Keystone’s metadata. The provider must encrypt with AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />

@@ -16,7 +16,7 @@ export function verifyAction(selected: User[]): Action | false {
 		users.length > 0 && {
 			label: "Mark email addresses as confirmed",
 			icon: MailCheck,
-			question: `Mark ${counted(users.length, "address", "addresses")} at ${listed(domains)} as confirmed? Applications then trust that each address belongs to its user.${leftOut}`,
+			question: `Mark ${counted(users.length, "address", "addresses")} at ${listed(domains)} as confirmed? Applications then trust that each address belongs to that person.${leftOut}`,
 			run: () => eachRow(users, ({ email }) => email, "Confirmed", ({ id }) => must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id } }, body: { is_verified: true } }))),
 		}
 	);
