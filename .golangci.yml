@@ -4,7 +4,7 @@ version: "2"
 
 run:
   build-tags: [hashicorpmetrics, artifacts, machine]
-  timeout: 30m
+  timeout: 90m
 
 linters:
   default: none

@@ -119,7 +119,7 @@ check: ## Everything that CI runs, with the time of each stage; needs root on Li
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
 test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
-test test-all test-slow test-disk: export GOGC ?= 300
+test test-all test-slow test-disk lint: export GOGC ?= 300
 test: need-go ## Run the quick tests, which need only Go
 	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(QUICK)
 	@echo "Left out: tests that start a cluster, a database or another program, and these suites in internal/test:"
@@ -130,7 +130,7 @@ test-all: need-go need-postgres need-slapd ## Run all Go tests; installs Postgre
 	$(IN_MEMORY) $(GO_TEST) -p $(PACKAGES) -timeout 70m $(SUITE)
 
 test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of test-disk
-	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 40m $(SLOW)
+	@passed=$$($(SUITES) passed "$(TEST_LOGS)") && $(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 40m -skip "$$passed" $(SLOW)
 
 test-disk: need-go need-postgres ## Run the tests of crashes and storage on a real disk
 	@$(STAGE_TEST) -p 1 -timeout 40m $(ON_DISK)

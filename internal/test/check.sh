@@ -14,7 +14,7 @@ stages() {
   for stage; do
     [[ ! -s $work/failed || -n ${KEEP_GOING:-} ]] || return 0
     TIMEFORMAT="$stage %0R %0U %0S"
-    if ! { time "${MAKE:-make}" --no-print-directory "$stage" 2>&1; } 2>>"$work/times"; then
+    if ! { time nice -n "${niceness:-0}" "${MAKE:-make}" --no-print-directory "$stage" 2>&1; } 2>>"$work/times"; then
       echo "make check: the stage $stage failed" | tee -a "$work/failed"
     fi
   done
@@ -29,12 +29,18 @@ side_by_side() {
   cat "$work/held"
 }
 
+long_stages() {
+  side_by_side test-disk test-slow
+  stages test-race
+  # These stages wait half of the time, for a browser or a download.
+  side_by_side 'check-pages check-console' 'check-artifacts check-login check-sdks'
+}
+
 # The quick tests come before the tools are installed, because they must need only Go.
-stages test need-tools check-types lint check-deploy
-side_by_side test-disk test-slow
-stages test-race
-# These stages wait half of the time, for a browser or a download.
-side_by_side 'check-pages check-console' 'check-artifacts check-login check-sdks'
+stages test need-tools check-types
+# The linters have no deadlines, so they use the processor while the tests wait.
+(niceness=19 && stages lint check-deploy) >"$work/linted" 2>&1 | long_stages </dev/null
+cat "$work/linted"
 
 printf '\nThe slowest tests:\n'
 cat "$TEST_LOGS"/*.json | grep -v '"Test":"[^"]*/' | go tool -modfile=tools.mod gotestsum tool slowest --num 20 || true

@@ -9,6 +9,9 @@ import { createInterface } from "node:readline";
 
 export const password = "Correct-horse-7";
 
+// On a busy machine, a slow hash would delay each sign-in and raise an alarm.
+export const cheapHashes = { KEYSTONE_ARGON2_MEMORY_KIB: "64", KEYSTONE_ARGON2_PASSES: "1" };
+
 const people = [
 	["Ada", "Okafor", ["user", "shop-agent"]],
 	["Bruno", "Keller", ["user"]],
@@ -100,7 +103,7 @@ export async function startEmpty(program) {
 
 // run starts `keystone dev` and returns what it tells once the nodes serve.
 async function run(program, options) {
-	const dev = spawn(program, options, { stdio: ["ignore", "pipe", "inherit"] });
+	const dev = spawn(program, options, { env: { ...process.env, ...cheapHashes }, stdio: ["ignore", "pipe", "inherit"] });
 	const ended = new Promise((answer) => dev.once("exit", answer));
 	const end = async () => {
 		dev.kill();

@@ -205,8 +205,7 @@ const steps = {
 	async "set up the office"() {
 		directory = await startDirectory();
 		radiusPort = (await freePorts(4)) + 3; // serve uses the first three
-		const quick = { KEYSTONE_ARGON2_MEMORY_KIB: "64", KEYSTONE_ARGON2_PASSES: "1", KEYSTONE_NO_RATE_LIMIT: "true" };
-		cluster = await serve(process.argv[2], { names: ["a"], settings: { ...directory.settings, ...quick, KEYSTONE_RADIUS: `127.0.0.1:${radiusPort}` } });
+		cluster = await serve(process.argv[2], { names: ["a"], settings: { ...directory.settings, KEYSTONE_NO_RATE_LIMIT: "true", KEYSTONE_RADIUS: `127.0.0.1:${radiusPort}` } });
 		await until("the built-in roles exist", async () => (await read("roles/support")).id);
 		await create(cluster, "providers", directory.provider);
 		await create(cluster, "roles", { name: "careful", second_factor: true });

@@ -8,7 +8,6 @@ import { card, conclude, confirm, examine, expect, launch, openConsole, phone, p
 import { create, logIn, startEmpty } from "./cluster.js";
 
 const program = resolve(process.argv[2]);
-Object.assign(process.env, { KEYSTONE_ARGON2_MEMORY_KIB: "64", KEYSTONE_ARGON2_PASSES: "1" }); // on a busy machine, a slow hash would raise an alarm
 const browser = await launch();
 let cluster;
 let page;
