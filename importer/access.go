@@ -124,6 +124,11 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 				return nil, nil, err
 			}
 		}
+		if hasCode := a.holdsCode(); rule == accessAllowed && clear && a.readable && hasCode != "false" {
+			if err := conn.QueryRow(ctx, "SELECT NOT EXISTS (SELECT FROM "+t.sql()+" WHERE "+hasCode+")").Scan(&clear); err != nil {
+				return nil, nil, err
+			}
+		}
 		if _, ok := g.sql(); !ok || !clear || !a.readable {
 			doubtful = append(doubtful, a.name)
 			continue

@@ -66,6 +66,23 @@ var restrictingLayouts = []layout{
 			INSERT INTO hr.engagements VALUES (1, 'good', '2990-01-01'), (2, 'terminated', NULL)`,
 	},
 	{
+		name: "a flag with codes", want: "ann -bob -cid", answers: "users.is_activated=[1]", stopsOld: true,
+		tables: threeUsers + `ALTER TABLE users ADD is_activated int; UPDATE users SET is_activated = (ARRAY[1, 3, 11])[id]`,
+	},
+	{
+		name: "a linked flag with codes", want: "ann -bob cid", answers: "profiles.enabled=[1]", stopsOld: true,
+		tables: threeUsers + `CREATE TABLE profiles (user_id int PRIMARY KEY, enabled int); INSERT INTO profiles VALUES (1, 1), (2, 2), (3, 1)`,
+	},
+	{
+		name: "a ban that will be lifted", want: "ann -bob cid", answers: "banned=blocked", stopsOld: true,
+		tables: threeUsers + `CREATE TABLE banned (id_user int, lifted int8); INSERT INTO banned VALUES (2, 32000000000), (3, 600000000)`,
+	},
+	{
+		name: "keywords and years", want: "ann -bob -cid", answers: "users.desk=[teacher] users.term=[2020]",
+		tables: threeUsers + `ALTER TABLE users ADD desk text DEFAULT 'teacher', ADD term int DEFAULT 2020, ADD town text DEFAULT 'Oslo';
+			UPDATE users SET desk = 'nowhere', town = 'Rome' WHERE id = 2; UPDATE users SET term = 2019 WHERE id = 3`,
+	},
+	{
 		name: "kinds of credentials", want: "ann bob{factor} cid", stopsOld: true,
 		tables: threeUsers + `CREATE TABLE credentials (user_id int, type text, secret text); INSERT INTO credentials VALUES (1, 'password', ''), (2, 'otp', '` + appKey + `')`,
 	},
@@ -151,6 +168,14 @@ var restrictingLayouts = []layout{
 }
 
 var grantingLayouts = []layout{
+	{
+		name: "groups of a membership", want: "ann<Acme> bob<Acme,Board> cid", answers: "org_group_members.group_id=groups",
+		tables: threeUsers + `CREATE TABLE orgs (id int PRIMARY KEY, name text); INSERT INTO orgs VALUES (1, 'Acme');
+			CREATE TABLE org_members (id int PRIMARY KEY, user_id int, org_id int); INSERT INTO org_members VALUES (7, 1, 1), (8, 2, 1);
+			CREATE TABLE org_groups (id int PRIMARY KEY, name text); INSERT INTO org_groups VALUES (1, 'Board');
+			CREATE TABLE org_group_members (org_member_id int REFERENCES org_members, group_id int REFERENCES org_groups);
+			INSERT INTO org_group_members VALUES (8, 1)`,
+	},
 	{
 		name: "roles that keep people out", want: "ann(clerk) -bob(banned) -cid(pending)", answers: "users.role[banned]=blocked users.role[pending]=blocked", stopsOld: true,
 		tables: threeUsers + `ALTER TABLE users ADD role text; UPDATE users SET role = (ARRAY['clerk', 'banned', 'pending'])[id]`,
@@ -395,5 +420,33 @@ func TestUsersWithoutPasswordsAreShownTheWay(t *testing.T) {
 	}
 	if all, _ := people(t, url, mapping(t, "tables: {users: {columns: {"+line+"}}}")); len(all) != 3 {
 		t.Errorf("with the suggested line, the people are %v", all)
+	}
+}
+
+func TestRolesOfGroupsInASharedTableAreNamed(t *testing.T) {
+	url := database(t, threeUsers+twoRoles+`CREATE TABLE model_has_roles (role_id int, model_type text, model_id int);
+		INSERT INTO model_has_roles VALUES (1, 'User', 1), (2, 'Team', 1)`)
+	s, err := Open(t.Context(), url, newMapping(t, url, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if remarks := strings.Join(s.Remarks(Options{}), "\n"); !strings.Contains(remarks, "1 row of model_has_roles is not imported") {
+		t.Errorf("the remarks are:\n%s", remarks)
+	}
+}
+
+func TestPasswordAmongOtherCredentials(t *testing.T) {
+	url := database(t, `CREATE TABLE users (id int PRIMARY KEY, username text UNIQUE); INSERT INTO users VALUES (1, 'ann'), (2, 'bob');
+		CREATE TABLE user_credentials (user_id int REFERENCES users, realm text, cred text, cred_value text);
+		INSERT INTO user_credentials VALUES (1, 'local', 'password', '$2b$10$' || repeat('a', 53)), (2, 'local', 'pin', '$2b$10$' || repeat('b', 53))`)
+	query := newMapping(t, url, "").Tables["users"].Query
+	execute(t, url, `DO $test$ BEGIN ASSERT (SELECT array_agg(right(password_hash, 1) ORDER BY id) FROM (`+query+`) q) = '{a,NULL}'; END $test$`)
+}
+
+func TestUnknownColumnWithRolesAndABlock(t *testing.T) {
+	url := database(t, threeUsers+`ALTER TABLE users ADD desk text DEFAULT 'teacher'; UPDATE users SET desk = 'nowhere' WHERE id = 2`)
+	all, _ := people(t, url, mapping(t, `decisions: {users.desk: roles, "users.desk[nowhere]": blocked}`))
+	if got, want := strings.Join(all, " "), "ann(teacher) -bob(nowhere) cid(teacher)"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

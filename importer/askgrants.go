@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/keystone-auth/keystone/internal/text/plural"
 	"github.com/keystone-auth/keystone/internal/wire/accountstate"
 )
 
@@ -29,6 +30,25 @@ func (s *Source) askAboutGrants(ctx context.Context, conn *pgx.Conn, v *survey) 
 			s.askAboutHidden(g.table, true)
 		} else if err := s.askAboutGrant(ctx, conn, v, g); err != nil {
 			return err
+		}
+	}
+	return s.noteGrantsToOthers(ctx, conn, v)
+}
+
+// noteGrantsToOthers names the tables that give roles to users and groups alike, because only the rows of users are imported.
+func (s *Source) noteGrantsToOthers(ctx context.Context, conn *pgx.Conn, v *survey) error {
+	for _, r := range v.tables[1:] {
+		isShared := r.linkFilter != "" || (r.via.via != nil && nameIs(supertypeName, r.via.name))
+		if !r.isMembership || !isShared || r.unread || nameIs(groupName, r.name) {
+			continue
+		}
+		var others int64
+		if err := conn.QueryRow(ctx, "SELECT (SELECT count(*) FROM "+r.qualified()+") - count(*) FROM "+r.from).Scan(&others); err != nil {
+			return err
+		}
+		if others > 0 {
+			s.remarks = append(s.remarks, fmt.Sprintf("%s not imported, because no user is named there. If such a row gives a role to a group, "+
+				"its members lose that role. Give it to the group in Keystone.", plural.Count(others, "row of "+r.title+" is", "rows of "+r.title+" are")))
 		}
 	}
 	return nil
@@ -200,6 +220,12 @@ func (s *Source) subjectOf(v *survey, key string) (fact, bool) {
 		}
 		if name, ok := strings.CutPrefix(key, g.key+"["); ok && strings.HasSuffix(name, "]") && g.listsNames() {
 			return s.holdingFact(v, g, strings.TrimSuffix(name, "]")), true
+		}
+	}
+	if column, name, ok := strings.Cut(strings.TrimSuffix(key, "]"), "["); ok { // only a decision says that this column has roles
+		means, _ := s.mapping.decision(column)
+		if f, exists := v.factNamed(column); exists && means.isGrant() && f.column != "" && !f.value.isJSON() {
+			return s.holdingFact(v, v.grantOf(f), name), true
 		}
 	}
 	return v.factNamed(key)

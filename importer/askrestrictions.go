@@ -171,6 +171,9 @@ func (f fact) suspicion(rule string) string {
 		return ""
 	}
 	if condition, ok := (gate{f.value.timed(rule), Access{Rule: rule}}).sql(); ok {
+		if rule == accessAllowed {
+			return anyOf([]string{condition, f.value.holdsCode()})
+		}
 		return condition
 	}
 	return f.value.expression + " IS NOT NULL"
@@ -221,7 +224,11 @@ func (s *Source) askAboutFact(ctx context.Context, conn *pgx.Conn, v *survey, f 
 		if err != nil {
 			return err
 		}
-		if 2*who.count <= everybody.count {
+		coded, err := countPeople(ctx, conn, f.from, f.value.holdsCode())
+		if err != nil {
+			return err
+		}
+		if 2*who.count <= everybody.count && (rule != accessAllowed || coded.count == 0) {
 			q.guess = rule
 		}
 	}

@@ -50,6 +50,9 @@ func (s *Source) askAboutUnknownColumn(ctx context.Context, conn *pgx.Conn, v *s
 	if !f.value.isDate() {
 		q.Choices = choices(accessBlocked, accessAllowed, answerRoles)
 	}
+	if f.value.category == "S" || f.value.category == "E" {
+		q.Text += " If these are roles, and one keeps its holders out, also add --answer '" + f.key + "[NAME]=blocked'."
+	}
 	s.ask(q)
 	return nil
 }
@@ -76,7 +79,11 @@ func (v *survey) setsApart(f fact) string {
 		return fmt.Sprintf("(%[1]s > now() OR (%[1]s IS NOT NULL AND %[2]s))", a.expression, ofAll("2 * count("+a.expression+") <= count(*)"))
 	case a.category == "N", a.category == "S": // databases without a boolean type have left flags such as 0 and 1, or Y and N
 		isCode := fmt.Sprintf(`count(DISTINCT %[1]s) <= 4 AND bool_and(%[1]s ~* '^(-?\d|[a-z]|yes|no|true|false|on|off|)$')`, text)
-		return "CASE WHEN " + ofAll(isCode) + " THEN " + isUnusual + " END"
+		// Unlike what people type in, a program's own words have one case and repeat. A year may say which accounts are current.
+		const keywords = `count(DISTINCT %[1]s) <= 8 AND count(DISTINCT nullif(%[1]s, '')) < count(nullif(%[1]s, '')) AND ` +
+			`bool_and(%[1]s ~ '^([a-z_]{3,20}|[A-Z_]{4,20}|20\d\d|)$')`
+		isKeyword := fmt.Sprintf(keywords, text)
+		return "CASE WHEN " + ofAll("("+isCode+") OR ("+isKeyword+")") + " THEN " + isUnusual + " END"
 	}
 	return ""
 }

@@ -41,7 +41,10 @@ func (r *related) rowFact() fact {
 			over = append(over, fmt.Sprintf("coalesce(%[1]s > '0' AND %[1]s < now() - %[2]s, false)", a.expression, created.instant()))
 			continue
 		case nameIs(liftedName, column):
-			rule = accessBlocked
+			if isSet, ok := (gate{a, Access{Rule: accessBlocked}}).sql(); ok { // a future time has lifted nothing yet
+				over = append(over, "("+isSet+" AND coalesce("+a.instant()+" <= now(), true))")
+			}
+			continue
 		case !clear:
 			continue
 		case rule == accessBlockedUntil, rule == accessValidUntil:

@@ -63,7 +63,7 @@ func (v *survey) grantOf(f fact) grant {
 	}
 	if r.via != nil && r.via.isMembership && !r.isParent { // see addRolesOfMemberships
 		g.sure = g.sure && len(g.places) > 0 // the role may count only where its membership does
-		if g.answer == answerGroups {
+		if g.answer == answerGroups && (g.target == nil || v.all.refersTo(r.via.outline, g.target.outline)) {
 			g.answer = "" // the column repeats the membership's group
 		}
 	}
@@ -138,7 +138,8 @@ func (r *related) isRolesOrGroups() bool {
 	return r.isParent && !r.authored && (nameIs(groupName, r.name) || nameIs(roleName, r.name))
 }
 
-// addRolesOfMemberships adds tables such as membership_roles, which refer to a membership instead of its user.
+// addRolesOfMemberships adds tables such as membership_roles, which refer to a membership instead of its user. Those that
+// give no roles or groups are added only to be listed.
 func (v *survey) addRolesOfMemberships() {
 	for _, membership := range v.tables {
 		if !membership.isMembership {
@@ -146,12 +147,13 @@ func (v *survey) addRolesOfMemberships() {
 		}
 		for i := range v.all {
 			o := &v.all[i]
-			if !o.isTable || !nameIs(roleName, o.name) {
+			if !o.isTable {
 				continue
 			}
+			mayGrant := nameIs(roleName, o.name) || nameIs(groupName, o.name) || nameIs(memberName, o.name)
 			for _, column := range o.columns {
 				if link := v.all.referenceOf(o, column); link.to == membership.outline && !nameIs(authorName, column) {
-					v.add(&related{outline: o, via: membership, link: link})
+					v.add(&related{outline: o, via: membership, link: link, authored: !mayGrant})
 				}
 			}
 		}

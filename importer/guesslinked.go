@@ -23,7 +23,9 @@ func (s *Source) guessLinked(ctx context.Context, conn *pgx.Conn, users *relatio
 	if err != nil {
 		return nil, err
 	}
-	found[usersShape] = v.usersQuery()
+	if found[usersShape], err = v.usersQuery(ctx, conn); err != nil {
+		return nil, err
+	}
 	s.guessedColumns[usersShape] = map[string]string{"id": cmp.Or(nearest("id", own.unique), users.key()), "username": own.login()}
 	grants, err := v.grantsWithoutRivals(ctx, conn)
 	if err != nil {
@@ -72,7 +74,7 @@ func (o outline) login() string {
 }
 
 // usersQuery returns a query that adds the password, email address and username from linked tables, or "" if there is nothing to add.
-func (v *survey) usersQuery() string {
+func (v *survey) usersQuery(ctx context.Context, conn *pgx.Conn) (string, error) {
 	own := v.tables[0]
 	var added []string
 	for _, field := range []string{"password_hash", "email", "username"} {
@@ -85,11 +87,20 @@ func (v *survey) usersQuery() string {
 				break
 			}
 		}
+		if field == "password_hash" && len(added) == 0 {
+			subquery, err := v.passwordAmongCredentials(ctx, conn)
+			if err != nil {
+				return "", err
+			}
+			if subquery != "" {
+				added = append(added, subquery)
+			}
+		}
 	}
 	if len(added) == 0 || len(own.unique) == 0 { // a query can't have a key of several columns
-		return ""
+		return "", nil
 	}
-	return "SELECT u.*, " + strings.Join(added, ", ") + " FROM " + own.sql() + " u"
+	return "SELECT u.*, " + strings.Join(added, ", ") + " FROM " + own.sql() + " u", nil
 }
 
 // selectField returns the subqueries for a field of the users. A password hash brings its salt and its algorithm along.

@@ -189,6 +189,10 @@ func (all outlines) referenceOf(o *outline, column string) tableLink {
 	return tableLink{best, []string{column}, []string{key}}
 }
 
+func (all outlines) refersTo(from, to *outline) bool {
+	return slices.ContainsFunc(from.columns, func(column string) bool { return all.referenceOf(from, column).to == to })
+}
+
 // keyMeantBy returns the column to which another table's column, such as tenant_id, may refer, or "". If this table has such a column
 // beside its key, both usually refer to a third table. But an organization may have a code by which others know it.
 func (o outline) keyMeantBy(reference attribute) string {
@@ -216,6 +220,9 @@ func referredNoun(a attribute) (noun, suffix string) {
 	}
 	if noun, ok := strings.CutPrefix(strings.ToLower(a.name), "fk_"); ok {
 		return plainName(noun), "fk"
+	}
+	if words := wordsOf(a.name); len(words) > 1 && words[0] == "id" && (a.category == "N" || a.kind == "uuid") { // id_team, but not id_token
+		return singular(strings.TrimPrefix(plain, "id")), "id"
 	}
 	if a.kind == "integer[]" || a.kind == "bigint[]" || (a.category == "N" && (plain == "role" || plain == "group")) {
 		return singular(plain), ""

@@ -264,7 +264,7 @@ func (v *survey) columnsMeantBy(o *outline, column string, person *related) []st
 		return []string{login, email, key}
 	case plain == "email", plain == "useremail":
 		return []string{email}
-	case strings.HasSuffix(noun, "user"), noun == person.noun(), hasWord(column, "uid"), strings.HasSuffix(plain, "user"), column == key && plain != "id" && strings.HasPrefix(plain, person.noun()):
+	case strings.HasSuffix(noun, "user"), noun == person.noun(), hasWord(column, "uid"), strings.HasSuffix(plain, "user"), column == key && plain != "id" && strings.Contains(plain, person.noun()):
 		if a.category == "N" {
 			return []string{key}
 		}

@@ -54,10 +54,12 @@ var (
 	// bookkeepingName is a column that any table of links may have.
 	bookkeepingName = lazyregexp.New(`id$|^(created|updated|inserted|position|order)`)
 
-	settingKeyName   = lazyregexp.New(`(key|name|property|attribute|setting|option|preference|field|claimtype)(id)?$|^(k|var|param|type)$`)
-	settingValueName = lazyregexp.New(`value$|^(v|val)$`)
-	passwordHashName = lazyregexp.New(`^(bcrypt|scrypt|argon2|user|login|local|hashed|salted)*(password|passwd|pwd|pass|pw)(hash|hashed|digest|bcrypt|scrypt|argon2)*$`)
-	passwordEndName  = lazyregexp.New(`^(user)?(password|passwd|pwd|pass|pw)(expir[a-z]*|valid(until|to|till))$`)
+	settingKeyName      = lazyregexp.New(`(key|name|property|attribute|setting|option|preference|field|claimtype)(id)?$|^(k|var|param|type)$`)
+	settingValueName    = lazyregexp.New(`value$|^(v|val)$`)
+	credentialsName     = lazyregexp.New(`(^|user ?|account ?)(credential|authentication|auth|login|identity)$`)
+	credentialValueName = lazyregexp.New(`(value|key|secret|hash|credential|data)$`)
+	passwordHashName    = lazyregexp.New(`^(bcrypt|scrypt|argon2|user|login|local|hashed|salted)*(password|passwd|pwd|pass|pw)(hash|hashed|digest|bcrypt|scrypt|argon2)*$`)
+	passwordEndName     = lazyregexp.New(`^(user)?(password|passwd|pwd|pass|pw)(expir[a-z]*|valid(until|to|till))$`)
 )
 
 // linkWords are the words that a table of members has in its name, beside the names of the tables that it links.

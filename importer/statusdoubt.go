@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"slices"
+
 	"github.com/keystone-auth/keystone/internal/wire/accountstate"
 )
 
@@ -28,4 +30,14 @@ func (r *row) doubtStatus(active bool) bool {
 		return false
 	}
 	return active
+}
+
+// holdsCode returns the condition that a flag is neither yes nor no, nor a time. Such a code, as in activated = 11, may mean "banned".
+func (a attribute) holdsCode() string {
+	if a.category != "N" && a.category != "S" && a.category != "E" {
+		return "false"
+	}
+	known := slices.Concat(notSet, []string{"1", "t", "true", "y", "yes", "on"}, accountstate.WordsFor(accountstate.Active, accountstate.Database))
+	text := "coalesce(lower(btrim(" + gate{column: a}.name() + "::text)), '')"
+	return "(" + text + " NOT IN (" + literals(known) + ") AND " + text + ` !~ '^(\d{9}|\d{4}-|[01]\.0+$)')`
 }

@@ -1,0 +1,55 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// passwordAmongCredentials returns the subquery for a password that is one of several kinds of rows in a table of credentials, or "".
+// The row must call itself a password, because the hash of a PIN or a recovery code looks the same.
+func (v *survey) passwordAmongCredentials(ctx context.Context, conn *pgx.Conn) (string, error) {
+	for _, r := range v.tables[1:] {
+		isLinked := r.via == v.tables[0] && !r.isParent && !r.authored && !r.unread && !r.unmatched
+		if !isLinked || !nameIs(credentialsName, r.name) || isFactorTable(r.name) || r.named("host", "server", "url") != "" {
+			continue
+		}
+		for _, kind := range []string{"password", "local"} {
+			if subquery, err := r.selectHashOfKind(ctx, conn, kind); err != nil || subquery != "" {
+				return subquery, err
+			}
+		}
+	}
+	return "", nil
+}
+
+// selectHashOfKind looks for a column with this kind, and another that has a hash in all such rows. No user may have two of them.
+func (r *related) selectHashOfKind(ctx context.Context, conn *pgx.Conn, kind string) (string, error) {
+	const looksLikeHash = `^([${].{20}|[0-9a-f]{32,}$)`
+	t := *r
+	t.alias = "t"
+	texts := slices.DeleteFunc(slices.Clone(r.attributes), func(a attribute) bool {
+		return r.isLink(a.name) || (a.category != "S" && a.category != "E")
+	})
+	for _, kindColumn := range texts {
+		isOfKind := fmt.Sprintf("lower(%s::text) = %s", t.value(kindColumn.name).expression, literal(kind))
+		for _, a := range texts {
+			if !nameIs(credentialValueName, a.name) {
+				continue
+			}
+			hash := t.value(a.name).expression
+			const probe = "SELECT coalesce(bool_and(%s::text ~* $1) AND count(*) = count(DISTINCT %s), false) FROM %s t WHERE %s"
+			var found bool
+			query := fmt.Sprintf(probe, hash, t.value(r.link.own[0]).expression, r.qualified(), isOfKind)
+			if err := conn.QueryRow(ctx, query, looksLikeHash).Scan(&found); err != nil {
+				return "", err
+			}
+			if found {
+				return fmt.Sprintf("(SELECT %s FROM %s t WHERE %s AND %s%s LIMIT 1) AS password_hash", hash, r.sql(), t.joinCondition(), isOfKind, t.currentRow()), nil
+			}
+		}
+	}
+	return "", nil
+}
