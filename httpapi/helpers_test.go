@@ -268,18 +268,11 @@ func (s *stack) openBackup(signer secret.ClusterSecret, dir string) func(string)
 
 // settle runs the leader's duties until there is a key to sign with.
 func (s *stack) settle(duties *leader.Jobs) {
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
-	go func() { // ends with ctx; closed here alone
-		defer close(done)
-		duties.Run(ctx)
-	}()
 	testwait.Until(s.t, "a signing key", func() bool {
+		_ = duties.Round(context.Background()) // as in a node, the next round repeats what has failed
 		_, _, ok := s.view.Keys().Signer(iam.Now())
 		return ok
 	})
-	cancel()
-	<-done
 }
 
 func (s *stack) setLeader(name string) { s.leader.Store(&name) }

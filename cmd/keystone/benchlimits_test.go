@@ -9,6 +9,7 @@ import (
 
 	"github.com/keystone-auth/keystone/bench/limits"
 	"github.com/keystone-auth/keystone/internal/test/need"
+	"github.com/keystone-auth/keystone/internal/test/release"
 )
 
 // TestBenchOfSites runs the rows about sites at a small size. It is here because they need the program. Their speed is not judged.
@@ -27,8 +28,12 @@ func TestBenchOfSites(t *testing.T) {
 	only := []string{
 		"site-introspect", "site-refresh", "site-login", "site-idle", "site-first-feed", "site-first-feed-memory", "site-change", "site-disable", "site-center",
 	}
+	duration := 100 * time.Millisecond
+	if release.RaceFlags() != nil { // one sign-in then needs about that long
+		duration *= 10
+	}
 	rows, err := limits.Run(t.Context(), limits.Options{
-		Program: program, Rounds: 1, Duration: 100 * time.Millisecond, Connections: 4, Port: 27100, Only: only, Say: func(what string) { t.Log(what) },
+		Program: program, Rounds: 1, Duration: duration, Connections: 4, Port: 27100, Only: only, Say: func(what string) { t.Log(what) },
 		Sites: limits.SiteSizes{Users: 600, Idle: 12, PollWait: time.Second},
 	})
 	if err != nil && !errors.Is(err, limits.ErrMissed) || len(rows) != len(only) {

@@ -190,5 +190,5 @@ func (f *folder) close() error {
 		_ = os.Remove(f.join(socketPlaceName))
 	}
 	giveToOwner(f.path)
-	return f.lock.Close()
+	return errors.Join(unlockFile(f.lock), f.lock.Close())
 }

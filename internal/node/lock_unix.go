@@ -16,3 +16,6 @@ func lockFile(file *os.File) (free bool, err error) {
 	}
 	return err == nil, err
 }
+
+// unlockFile is needed before closing, because a child process shares the lock from its fork until it starts its program.
+func unlockFile(file *os.File) error { return syscall.Flock(int(file.Fd()), syscall.LOCK_UN) }

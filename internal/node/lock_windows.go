@@ -17,3 +17,7 @@ func lockFile(file *os.File) (free bool, err error) {
 	}
 	return err == nil, err
 }
+
+func unlockFile(file *os.File) error {
+	return windows.UnlockFileEx(windows.Handle(file.Fd()), 0, 1, 0, &windows.Overlapped{OffsetHigh: 1})
+}

@@ -54,9 +54,7 @@ func build(t *testing.T, answer func(client string, nth int) int) *house {
 		t.Fatal(err)
 	}
 	h.OnCommit(h.view.Commit)
-	ended, end := context.WithCancel(t.Context())
-	end()
-	(&leader.Jobs{Store: h.Store, Proposer: h, Sealer: sealer, Settings: inForce, Every: time.Hour, Now: h.Now, Log: slog.New(slog.DiscardHandler)}).Run(ended)
+	_ = (&leader.Jobs{Store: h.Store, Proposer: h, Sealer: sealer, Settings: inForce, Every: time.Hour, Now: h.Now, Log: slog.New(slog.DiscardHandler)}).Round(t.Context())
 	h.Must(t, &fsm.CreateUser{User: iam.User{ID: h.user, Username: "alice", Email: "alice@example.org", PasswordHash: "hash", Active: true}})
 
 	ca, folder := testca.New(t), t.TempDir()

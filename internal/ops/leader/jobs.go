@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -48,7 +49,7 @@ func (s *Jobs) Run(ctx context.Context) {
 	tick := time.NewTicker(s.Every)
 	defer tick.Stop()
 	for {
-		if err := s.round(ctx); err != nil && ctx.Err() == nil {
+		if err := s.Round(ctx); err != nil && ctx.Err() == nil {
 			s.Log.Warn("a background job failed and will be retried", "error", err)
 		}
 		select {
@@ -59,7 +60,8 @@ func (s *Jobs) Run(ctx context.Context) {
 	}
 }
 
-func (s *Jobs) round(ctx context.Context) error {
+// Round does each duty once.
+func (s *Jobs) Round(ctx context.Context) error {
 	if err := s.initialize(ctx); err != nil {
 		return err // a cluster that has settings and no roles would count as filled
 	}
@@ -241,8 +243,10 @@ func (s *Jobs) Rotate(ctx context.Context) error {
 // follow publishes a key that is to sign after the given ones.
 func (s *Jobs) follow(ctx context.Context, keys []iam.Key, algorithm string, settings iam.Settings, beside bool) error {
 	now := s.Now()
-	wait := time.Duration(settings.KeyPublishSeconds) * time.Second
-	key, err := token.NewKeyFrom(s.RSAKeys, algorithm, token.PlanRotation(keys, now, wait), now, s.Sealer.Seal)
+	signFrom := token.PlanRotation(keys, now, time.Duration(settings.KeyPublishSeconds)*time.Second)
+	key, err := wait.Compute(ctx, func() (iam.Key, error) { // on a slow machine, an RSA key needs longer than a shutdown waits
+		return token.NewKeyFrom(s.RSAKeys, algorithm, signFrom, now, s.Sealer.Seal)
+	})
 	if err != nil {
 		return err
 	}

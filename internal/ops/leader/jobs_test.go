@@ -2,6 +2,8 @@ package leader_test
 
 import (
 	"context"
+	"crypto/rsa"
+	"errors"
 	"log/slog"
 	"testing"
 	"time"
@@ -25,9 +27,7 @@ func build(t *testing.T, state *teststate.State, sealer *secret.Sealer) *leader.
 
 // round does every duty once.
 func round(s *leader.Jobs) {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	s.Run(ctx)
+	_ = s.Round(context.Background()) // the tests look at the state
 }
 
 // look reads what the duties left behind.
@@ -164,4 +164,19 @@ func TestExpires(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestStopsWhileAKeyIsGenerated(t *testing.T) {
+	s := build(t, teststate.New(t), secret.NewSealer(secret.NewClusterSecret()))
+	s.Settings.Algorithm = "RS256"
+	ctx, stop := context.WithCancel(t.Context())
+	s.RSAKeys = func(int) (*rsa.PrivateKey, error) {
+		stop()
+		<-t.Context().Done()
+		return nil, errors.New("too late")
+	}
+	if err := s.Round(ctx); !errors.Is(err, context.Canceled) {
+		t.Errorf("the round ended with %v", err)
+	}
+	stop()
 }

@@ -93,9 +93,7 @@ func buildWith(t *testing.T, settings iam.Settings, shared []byte) *house {
 // duties runs one round of the leader's work.
 func (h *house) duties(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	h.leader.Run(ctx)
+	_ = h.leader.Round(t.Context()) // the tests look at the state
 }
 
 func (h *house) login(t *testing.T) oauth.Answer {
