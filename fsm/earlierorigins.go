@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"time"
+
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -73,13 +75,16 @@ func markLostProvider(tx *store.Tx, m Meta, u iam.User, signedIn iam.Time) {
 	tx.PutUser(u) // caches, signals and feeds follow the user's row
 }
 
+// revivedSecretGrace is how long a secret must have been unused. Somebody may be switching back to it, and nodes report its use late.
+const revivedSecretGrace = 7 * 24 * time.Hour
+
 // settleRevivedSecret ends a revived secret that nobody has used. An application may depend on any other, so doctor reports it instead.
 func settleRevivedSecret(tx *store.Tx, m Meta, c iam.Client, revived iam.Time) {
 	if !HasOwnSecret(c) {
 		return
 	}
 	unused := c.UpdatedAt == revived && c.LastUsed <= revived && !tx.HasSites() // sites don't report their use of a client
-	if !unused {
+	if !unused || tx.TrustedTime().Sub(revived) < revivedSecretGrace {
 		marks := tx.RuleMarks(c.ID)
 		marks.SecretRevived = true
 		tx.PutRuleMarks(marks)

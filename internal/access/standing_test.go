@@ -3,7 +3,6 @@ package access_test
 import (
 	"testing"
 
-	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testorg"
@@ -31,7 +30,6 @@ func TestResetNeedsSetupCodeWhereACodeOpensAClient(t *testing.T) {
 
 func TestResetNeedsSetupCodeAfterLeavingAGroup(t *testing.T) {
 	org := testorg.New(t)
-	org.Must(t, &fsm.Activate{Version: fsm.Version()})
 	engineers := org.Group(iam.Group{Name: "Engineers"})
 	client := iam.Client{ClientID: "switch"}
 	client.Protocol = iam.ProtocolLDAP

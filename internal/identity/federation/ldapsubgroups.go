@@ -24,7 +24,7 @@ func (n groupNesting) addInner(outer []*ldap.Entry, inner ...string) {
 }
 
 // subgroupsGivingAccess returns the value of iam.Link.Subgroups. searched says which search has found each group. That is only an upper
-// bound, because one search asks for many members, so memberOf counts in its place where the directory has it.
+// bound, because one search asks for many members. So each candidate is checked, unless the directory has memberOf.
 func (d *directory) subgroupsGivingAccess(groups groupSet, searched groupNesting) string {
 	named := groupNesting{}
 	for _, g := range groups {
@@ -36,7 +36,8 @@ func (d *directory) subgroupsGivingAccess(groups groupSet, searched groupNesting
 	var collect func(outer string)
 	collect = func(outer string) {
 		for _, inner := range searched[outer] {
-			if !subgroups[inner] {
+			isCertain := len(named[outer]) > 0
+			if !subgroups[inner] && (isCertain || d.mayList(outer, inner)) {
 				subgroups[inner] = true
 				collect(inner)
 			}
@@ -54,4 +55,12 @@ func (d *directory) subgroupsGivingAccess(groups groupSet, searched groupNesting
 		}
 	}
 	return lines.String()
+}
+
+// mayList is false only if the directory has answered that a group does not have this member.
+func (d *directory) mayList(group, member string) bool {
+	search := searchFor(iam.Provider{Directory: &iam.Directory{Base: group}}, "(|"+listing(member)+")", 1, "1.1")
+	search.Scope = ldap.ScopeBaseObject
+	result, err := d.conn.Search(search)
+	return err != nil || len(result.Entries) > 0
 }

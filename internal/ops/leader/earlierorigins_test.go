@@ -14,7 +14,7 @@ import (
 
 func TestAdoptsAuditedOrigins(t *testing.T) {
 	org := testorg.New(t)
-	org.Must(t, &fsm.Activate{Version: 6})
+	writeDirectly(t, org, func(tx *store.Tx) { tx.Meta.Needs = 6 })
 	wantStatus := usersOfADeletedProvider(t, org)
 	rotate := func(c iam.Client) {
 		digest := secret.DigestOf(iam.NewID().String())
@@ -35,8 +35,9 @@ func TestAdoptsAuditedOrigins(t *testing.T) {
 	used := revive("used")
 	org.Must(t, &fsm.RecordUse{Uses: []fsm.Use{{ID: used.ID, Requests: 1, Last: org.Now()}}})
 
-	jobs := build(t, org.State, org.Sealer)
-	round(jobs)
+	org.Advance(iam.Time((8 * 24 * time.Hour).Microseconds()))
+	revive("recent")
+	round(build(t, org.State, org.Sealer))
 
 	wantSecret := func(name string, works, reported bool) {
 		org.Read(func(m access.Moment) {
@@ -48,11 +49,15 @@ func TestAdoptsAuditedOrigins(t *testing.T) {
 	}
 	wantSecret("plain", true, false)
 	wantSecret("unused", false, false)
+	wantSecret("recent", true, true)
 	wantSecret("rotated", true, false)
 	wantSecret("used", true, true)
 	rotate(used)
 	wantSecret("used", true, false)
 	org.Read(func(m access.Moment) {
+		if !m.State.RuleMarks(iam.ID{}).OriginsAdopted {
+			t.Error("the next leader would do it again")
+		}
 		for id, want := range wantStatus {
 			u, _ := m.State.User(id)
 			got := access.StandingOf(m, u).Status
@@ -64,8 +69,10 @@ func TestAdoptsAuditedOrigins(t *testing.T) {
 	})
 	applied := org.FSM.Applied()
 	round(build(t, org.State, org.Sealer))
-	if org.FSM.Applied() != applied {
-		t.Error("the next leader does it again")
+	for id := range wantStatus {
+		if u := org.Reload(iam.User{ID: id}); u.Version > applied {
+			t.Errorf("the next leader has written %s again", u.Username)
+		}
 	}
 }
 
@@ -79,12 +86,7 @@ func usersOfADeletedProvider(t *testing.T, org *testorg.Org) map[iam.ID]access.D
 	formerPassword := org.User(iam.User{Username: "former-password"})
 	org.Advance(iam.Time(time.Minute.Microseconds()))
 	formerPassword.PasswordChangedAt = org.Now()
-	if _, err := org.Store.Update(func(tx *store.Tx) error {
-		tx.PutUser(formerPassword)
-		return nil
-	}); err != nil {
-		t.Fatal(err)
-	}
+	writeDirectly(t, org, func(tx *store.Tx) { tx.PutUser(formerPassword) })
 	for _, u := range []iam.User{linked, withPassword, formerPassword} {
 		org.Must(t, &fsm.LinkIdentity{Link: iam.Link{User: u.ID, Provider: p.ID, Subject: u.Username}})
 	}
@@ -94,5 +96,14 @@ func usersOfADeletedProvider(t *testing.T, org *testorg.Org) map[iam.ID]access.D
 		formerPassword.ID: access.ProviderWithdrawn,
 		withPassword.ID:   access.Admitted,
 		onlyKeys.ID:       access.Admitted,
+	}
+}
+
+func writeDirectly(t *testing.T, org *testorg.Org, write func(*store.Tx)) {
+	if _, err := org.Store.Update(func(tx *store.Tx) error {
+		write(tx)
+		return nil
+	}); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -163,7 +163,7 @@ func TestHiddenSubgroupEndsNoKeys(t *testing.T) {
 	testcluster.InParallel(t)
 	s := newStaff(t, 1, time.Hour)
 	dn := func(name string) string { return "cn=" + name + ",dc=example,dc=org" }
-	for name, member := range map[string]string{"Others": s.dn(), "Team": s.dn(), "Department": dn("Team"), "Division": dn("Department")} {
+	for name, member := range map[string]string{"Others": s.dn(), "Choir": s.dn(), "Team": s.dn(), "Department": dn("Team"), "Division": dn("Department")} {
 		group := ldap.NewAddRequest(dn(name), nil)
 		group.Attribute("objectClass", []string{"groupOfNames"})
 		group.Attribute("member", []string{member, dn("placeholder")})
@@ -181,6 +181,7 @@ func TestHiddenSubgroupEndsNoKeys(t *testing.T) {
 		signIn()
 		s.wantBinds(name+" is shown again", true)
 	}
+	s.hide(dn("Choir"), true) // which gives nothing, and so casts no doubt
 	for _, edit := range []func(*ldap.ModifyRequest, string, []string){(*ldap.ModifyRequest).Delete, (*ldap.ModifyRequest).Add} {
 		change := ldap.NewModifyRequest(dn("Team"), nil)
 		edit(change, "member", []string{s.dn()})
