@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -30,11 +32,17 @@ func (c *OffboardUser) apply(tx *store.Tx, m Meta) (any, error) {
 	if !exists {
 		return nil, noUser()
 	}
+	mayBeStolen := u.Hold == iam.HoldLockedDown && m.Has(ruleStolenPasswordIsRemembered)
 	if _, err := (&UpdateUser{User: Offboarded(&tx.Reader, u), IfVersion: c.IfVersion}).apply(tx, m); err != nil {
 		return nil, err
 	}
 	u, _ = tx.User(c.ID)
-	u.PasswordHash, u.PreviousHashes, u.MustChangePassword, u.SitePassword = iam.UnusableHash, nil, false, false
+	var stolen []string // so that a returning person can't choose it again
+	if mayBeStolen {
+		stolen = slices.DeleteFunc(append([]string{u.PasswordHash}, u.PreviousHashes...), iam.Unusable)
+		stolen = stolen[:min(1, len(stolen))]
+	}
+	u.PasswordHash, u.PreviousHashes, u.MustChangePassword, u.SitePassword = iam.UnusableHash, stolen, false, false
 	tx.PutUser(u)
 	endSessionsOf(tx, m, u.ID) // an account that was disabled already has none, but may have got a link or a key since
 	endLeaversCredentials(tx, m, u.ID)

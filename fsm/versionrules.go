@@ -51,6 +51,9 @@ const ruleLossesAreAnnounced versionRule = 7
 // ruleFormerHoldingsAreMarked: the roles and groups that somebody with a second factor loses are remembered for a later reset.
 const ruleFormerHoldingsAreMarked versionRule = 7
 
+// ruleStolenPasswordIsRemembered: off-boarding a locked-down account keeps its last password in the history.
+const ruleStolenPasswordIsRemembered versionRule = 7
+
 // ruleNodesAreAnnounced: every node that joins or leaves the cluster gets an audit entry.
 const ruleNodesAreAnnounced versionRule = 7
 

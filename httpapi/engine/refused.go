@@ -103,6 +103,9 @@ func (x *Exchange) notes(refusal *iam.Error) iam.AuditNotes {
 		n.Cause = iam.CauseNotAssigned
 	case d.SignIn && refusal.Code == iam.InvalidGrant: // wrong passwords and codes are recorded where they are checked
 		n.Cause = iam.CauseProofOutdated
+	case len(refusal.Fields) > 0 && refusal.Fields[0].Field == "setup_code":
+		n.Cause = iam.Cause(refusal.Code)
+		n.Detail = "The setup code is missing, wrong or expired."
 	default:
 		n.Cause, n.Detail = iam.Cause(refusal.Code), refusal.Message
 	}

@@ -11,6 +11,8 @@ import (
 // again when it is used.
 func CheckSetupLink(m Moment, u iam.User) error {
 	switch {
+	case !u.Active && u.Hold == iam.HoldLockedDown && m.applies(standingSince):
+		return iam.Errorf(iam.Conflict, "The account is locked down. To give it back with new credentials, recover it in the console or with keystone user recover.")
 	case !u.Active:
 		return iam.Errorf(iam.Conflict, "The account is disabled: enable it first.")
 	case u.ExpiredAt(m.Now):

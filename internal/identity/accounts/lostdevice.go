@@ -20,7 +20,8 @@ type deviceLoss struct {
 	password    bool
 	credentials []access.Credential
 	// atSites are the types that the person may have set up at a site, where the center can't see them.
-	atSites []iam.CredentialType
+	atSites   []iam.CredentialType
+	setupCode bool // one is pending, and may have been sent to the device
 	// needsReset says that the credentials can't be removed one by one: they include the last second factor, or the only way in.
 	needsReset bool
 }
@@ -59,6 +60,7 @@ func planDeviceLoss(w waysIn, onDevice []string) (loss deviceLoss, err error) {
 	}
 	onlyPasskeys := !w.hasPassword() && !w.passwordIsElsewhere()
 	loss.password = slices.Contains(onDevice, string(iam.TypePassword))
+	loss.setupCode = w.has(iam.TypeSetupCode)
 	loss.needsReset = losesLast(secondFactorTypes...) || (onlyPasskeys && losesLast(iam.TypePasskey))
 	return loss, nil
 }
@@ -109,10 +111,14 @@ func (s *Service) ReportLostDevice(ctx context.Context, t Target, onDevice []str
 			return done, err
 		}
 	}
-	if loss.needsReset {
-		if done.Reset, done.Index, err = s.ResetFactors(ctx, t); err != nil {
-			return done, err
-		}
+	switch {
+	case loss.needsReset:
+		done.Reset, done.Index, err = s.ResetFactors(ctx, t)
+	case loss.setupCode && s.mayActFor(t.By, access.CreateSetupCode, access.OfUser(before.user)) == nil: // otherwise it is listed as working
+		err = s.replaceSetupCode(ctx, t, &done)
+	}
+	if err != nil {
+		return done, err
 	}
 	done.NextSteps = s.stepsOutsideKeystone(before, loss)
 	return s.finishRecovery(ctx, t, before, done)

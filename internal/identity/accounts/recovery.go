@@ -106,6 +106,7 @@ func (s *Service) Recover(ctx context.Context, t Target, changedAtProvider bool)
 	if _, done.Index, err = s.UpdateUser(ctx, t, UserChange{Active: new(true)}); err != nil {
 		return done, err
 	}
+	done.NextSteps = []string{"If the person had device passwords, API keys or SSH keys, they need new ones."}
 	return s.finishRecovery(ctx, t, before, done)
 }
 
@@ -169,7 +170,7 @@ func (s *Service) addRecoveryLink(ctx context.Context, t Target, done *Recovery)
 
 func stepsAfterRecovery(before, after waysIn) (steps []string) {
 	if after.obstacle == access.UserLocked {
-		steps = append(steps, "The person can't sign in yet, because the account is locked.")
+		steps = append(steps, "The person can't sign in yet, because the account is locked. Unlock it in the console or with keystone user unlock.")
 	} else if !slices.Contains([]access.Decision{access.Admitted, access.NoFirstFactor, access.SecondFactorUnset}, after.obstacle) {
 		steps = append(steps, "The person can't sign in yet. "+after.obstacle.Reason(nil))
 	}

@@ -44,6 +44,25 @@ func (s *Service) ResetFactors(ctx context.Context, t Target) (done FactorReset,
 	return done, res.Index, err
 }
 
+// replaceSetupCode ends a pending setup code by creating another.
+func (s *Service) replaceSetupCode(ctx context.Context, t Target, recovery *Recovery) error {
+	var done FactorReset
+	done.SetupCode = secret.NewFactorCode()
+	res, err := s.on(ctx, t, access.CreateSetupCode, func(u iam.User) (fsm.Command, error) {
+		done.User = u
+		return &fsm.IssueFactorCode{User: u.ID, Digest: secret.FactorCodeDigest(done.SetupCode)}, nil
+	})
+	if iam.CodeOf(err) == iam.Conflict { // the person can't sign in now, which must not hide what was removed already
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	recovery.Reset = done
+	recovery.Index = res.Index
+	return res.Decode(&recovery.Reset.ExpiresAt)
+}
+
 // keepRequiredFactor refuses to remove the last factor of somebody whose application requires one, because the password alone could
 // then replace it. The command refuses that where the account requires one.
 func keepRequiredFactor(r *store.Reader, u iam.User, factor iam.ID) error {

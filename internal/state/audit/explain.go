@@ -24,7 +24,7 @@ var explanations = map[iam.Cause]string{
 	iam.CauseWrongPassword:          "The password is wrong.",
 	iam.CauseNoPassword:             "The account has no password.",
 	iam.CausePasswordExpired:        "The password has expired or is temporary. The person must choose a new one on the sign-in page.",
-	iam.CauseUserLocked:             "Locked after too many failed sign-ins.",
+	iam.CauseUserLocked:             "Locked after too many failed sign-ins, or by an administrator.",
 	iam.CauseUserDisabled:           "The account is disabled.",
 	iam.CauseSecondFactorRequired:   "The user did not provide a second factor.",
 	iam.CauseSecondFactorUnset:      "A second factor is required, and none is set up.",

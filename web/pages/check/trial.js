@@ -104,6 +104,17 @@ const steps = {
 		await look("interrupted");
 	},
 
+	async "see the result of an action after leaving its screen"() {
+		await startAddingRole();
+		await page.getByRole("navigation", { name: "Screens" }).getByRole("link", { name: "Applications", exact: true }).click();
+		await page.getByRole("button", { name: "Stop", exact: true }).click();
+		const result = card(page, "Result of an earlier action");
+		await result.getByText(/^Stopped after/).waitFor();
+		await look("result elsewhere");
+		await result.getByRole("button", { name: "Dismiss" }).click();
+		await result.waitFor({ state: "detached" });
+	},
+
 	async "the first steps have ticked themselves off"() {
 		await visit("");
 		await card(page, "First steps").getByText("Done").nth(3).waitFor();

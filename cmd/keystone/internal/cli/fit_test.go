@@ -59,7 +59,7 @@ func TestOneWideRowKeepsTheTable(t *testing.T) {
 	var out strings.Builder
 	printFitted(&out, table.Row{"name", "email", "locked\nout"}, rows, 80)
 	shown := out.String()
-	if !strings.Contains(shown, "| user9 ") || !strings.HasSuffix(shown, "email: "+long+"\nlocked out: no\n") {
+	if !strings.Contains(shown, "│ user9 ") || !strings.HasSuffix(shown, "email: "+long+"\nlocked out: no\n") {
 		t.Errorf("got:\n%s", shown)
 	}
 }

@@ -22,7 +22,9 @@ func TestHelpDesk(t *testing.T) {
 	for name, check := range map[string]func(*visitor){
 		"reset link": checkHelpDeskLink, "protection": checkProtection, "disabling": checkHelpDeskDisabling, "locks": checkLocksWithoutEnd,
 		"one-time code": checkOneTimeCode, "auditor": checkAuditor, "off-boarding": checkOffboarding, "maker rejoins": checkMakerRejoins,
-		"lost device": checkLostDevice, "recovery": checkRecovery, "sign-ins": checkVisibleSignIns,
+		"lost device": checkLostDevice, "recovery": checkRecovery,
+		"a lost setup code":          checkLostSetupCode,
+		"a leaver's stolen password": checkStolenPasswordOfALeaver, "sign-ins": checkVisibleSignIns,
 		"group named support": checkGroupNamedSupport, "password grant with an audience": checkPasswordClientAudience,
 	} {
 		t.Run(name, func(t *testing.T) { check(e.newVisitor(t, wayIn{})) })

@@ -56,6 +56,31 @@ func checkRecovery(v *visitor) {
 	}
 }
 
+func checkLostSetupCode(v *visitor) {
+	ctx := v.t.Context()
+	role := v.name + "-strict"
+	v.must(v.operator.CreateRole(ctx, api.RoleRequest{Name: role, SecondFactor: new(true)}))
+	v.addApp()
+	v.must(v.operator.SetRoles(ctx, v.name, []string{role}))
+	var codes []string
+	for _, onDevice := range [][]string{{"authenticator_app"}, {}} {
+		done, err := v.operator.ReportLostDevice(ctx, v.name, api.LostDeviceRequest{OnDevice: onDevice})
+		v.must(nil, err)
+		if done.SetupCode == nil || slices.Contains(codes, done.SetupCode.Code) || len(done.StillWorking) != 1 {
+			v.t.Fatalf("only the password and a new code must work: %+v", done)
+		}
+		codes = append(codes, done.SetupCode.Code)
+	}
+}
+
+func checkStolenPasswordOfALeaver(v *visitor) {
+	ctx := v.t.Context()
+	v.must(v.operator.LockDownUser(ctx, v.name))
+	v.must(v.operator.OffboardUser(ctx, v.name))
+	v.must(v.operator.RecoverUser(ctx, v.name, api.RecoverUserRequest{}))
+	v.refuses("validation_error", testcluster.ErrorOf(v.operator.SetPassword(ctx, v.name, testcluster.Password)))
+}
+
 func checkVisibleSignIns(v *visitor) {
 	ctx := v.t.Context()
 	_, desk := v.supported()

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { patiently, refusal, type Schemas, unanswered } from "../api/client";
-import { runJob } from "./progress";
+import { runJob, showResult } from "./progress";
 import { Note, Receipt } from "./state";
 import { count } from "./time";
 
@@ -38,6 +38,8 @@ export async function inBatches<T>(rows: T[], { size, name, done, change, summar
 	const changed: string[] = [];
 	const failed = new Map<string, string[]>(); // the names of the rows, by cause
 	let effective: Schemas["Effective"] | undefined;
+	const screen = location.href;
+	let leftScreen = false;
 	const { done: tried } = await runJob(done, rows.length, async (job) => {
 		const batch = rows.slice(job.done, job.done + size);
 		try {
@@ -50,10 +52,11 @@ export async function inBatches<T>(rows: T[], { size, name, done, change, summar
 			failed.set(cause, [...(failed.get(cause) ?? []), ...batch.map(name)]);
 			job.stopped ||= unanswered(error); // the rest would fail too
 		}
+		leftScreen ||= location.href !== screen;
 		job.done += batch.length;
 		return { finished: job.done >= rows.length };
 	});
-	return (
+	const result = (
 		<div className="fields">
 			{changed.length > 0 && <Receipt effective={effective}>{summary?.() ?? `${done}: ${listed(changed)}.`}</Receipt>}
 			{tried < rows.length && (
@@ -77,4 +80,9 @@ export async function inBatches<T>(rows: T[], { size, name, done, change, summar
 			)}
 		</div>
 	);
+	if (leftScreen) {
+		showResult(result);
+		return null;
+	}
+	return result;
 }

@@ -1,4 +1,4 @@
-import { useState, useSyncExternalStore } from "react";
+import { type ReactNode, useState, useSyncExternalStore } from "react";
 import { Note } from "./state";
 import { count } from "./time";
 
@@ -13,6 +13,7 @@ export interface Job {
 const storageKey = "keystone.unfinished";
 const listeners = new Set<() => void>();
 let jobs: Job[] = [];
+let results: ReactNode[] = [];
 
 // These jobs were running when the page was reloaded.
 const interrupted: Job[] = JSON.parse(sessionStorage.getItem(storageKey) ?? "[]");
@@ -57,11 +58,20 @@ export async function runJob(label: string, total: number, step: (job: Job) => P
 	}
 }
 
+function publishResults(next: ReactNode[]): void {
+	results = next;
+	publish(jobs);
+}
+
+// showResult puts the result of a job in place of its counter, for an administrator who has left the job's screen.
+export const showResult = (result: ReactNode) => publishResults([...results, result]);
+
 const counter = ({ label, done, total }: Job) => `${label}: ${count.format(done)} of ${count.format(total)}`;
 
 // Progress shows the running jobs above every screen.
 export function Progress() {
 	const running = useSyncExternalStore(subscribe, () => jobs).filter(({ total }) => total > 1);
+	const finished = useSyncExternalStore(subscribe, () => results);
 	const [unfinished, setUnfinished] = useState(interrupted);
 	const stop = (job: Job) => {
 		job.stopped = true;
@@ -77,6 +87,14 @@ export function Progress() {
 					</button>
 				</Note>
 			)}
+			{finished.map((result, i) => (
+				<section key={i} className="job" aria-label="Result of an earlier action">
+					{result}
+					<button type="button" onClick={() => publishResults(results.toSpliced(i, 1))}>
+						Dismiss
+					</button>
+				</section>
+			))}
 			{running.map((job, i) => (
 				<section key={i} className="job" aria-label="Progress">
 					<span>{counter(job)}</span>
