@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -120,10 +121,21 @@ func belongs(answers *bufio.Reader, n int, name string) error {
 
 // TestHealthDoesNotWaitForHashes: a probe that queued behind fifty logins would have a busy node restarted.
 func TestHealthDoesNotWaitForHashes(t *testing.T) {
+	var hold sync.RWMutex // keeps the queue from draining before the probes are sent
 	s := newStack(t, func(c *httpapi.Config) {
-		c.Login.Hasher = secret.NewHasher(secret.HasherConfig{Params: secret.Params{MemoryKiB: 16 << 10, Passes: 2, Lanes: 1}, Workers: 1, Queue: 100})
+		c.Login.Hasher = secret.NewHasher(secret.HasherConfig{
+			Params: secret.Params{MemoryKiB: 64, Passes: 1, Lanes: 1}, Workers: 1, Queue: 100,
+			Program: func() *exec.Cmd {
+				hold.RLock()
+				defer hold.RUnlock()
+				return exec.Command("/nonexistent") // the hash is then computed in this process
+			},
+		})
 		c.Hasher = c.Login.Hasher
 	})
+	hold.Lock()
+	release := sync.OnceFunc(hold.Unlock)
+	defer release()
 	// The stack's own people were made with this hasher too; unknown names cost the same and lock nobody.
 	var answered atomic.Int32
 	var all sync.WaitGroup
@@ -145,6 +157,7 @@ func TestHealthDoesNotWaitForHashes(t *testing.T) {
 	if n := answered.Load(); n == 50 {
 		t.Error("the probes were answered after every login")
 	}
+	release()
 	all.Wait()
 }
 
