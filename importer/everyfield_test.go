@@ -49,6 +49,7 @@ var notCarried = map[string]string{
 	"User.Suspension":          "each cluster dates its own; see TestExportFollowsTheStanding",
 	"User.LeftDirectory":       "arrives as an inactive account; see TestExportFollowsTheStanding",
 	"Link.Stamp":               "the other cluster asks the directory itself",
+	"Link.Subgroups":           "the other cluster asks the directory itself",
 	"Link.Checksum":            "likewise",
 	"Link.Answered":            logIndex,
 	"Link.LastUsed":            "the import connects the account anew",
