@@ -36,11 +36,11 @@ func (s *State) ReadLatest(ctx context.Context, fn func(*store.Reader) error) er
 	return s.Read(fn)
 }
 
-// Reach returns when this node has applied the log up to an index that another node has seen.
+// Reach returns when this node has applied the log up to an index that another node has seen. The store's own index would not do,
+// because settings and clients in memory follow the store a moment later.
 func (s *State) Reach(ctx context.Context, index uint64) error {
-	meta, err := s.Store.Meta()
-	if err != nil || meta.Index >= index {
-		return err
+	if s.Applied != nil && s.Applied() >= index {
+		return nil
 	}
 	return s.CatchUp(ctx)
 }
