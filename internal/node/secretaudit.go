@@ -17,7 +17,7 @@ import (
 )
 
 // The commands that change the cluster secret edit files, even while the node is down or has no leader. So each step leaves an empty
-// file in the data folder, which the node turns into an audit entry when it can. A crash may repeat an entry.
+// file in the data folder, which the node turns into an audit entry when it can.
 
 // unauditedName is the folder of these files. Each is named ID-EVENT, and IDs sort by time.
 const unauditedName = "unaudited"
@@ -73,7 +73,9 @@ func (n *Node) auditNotedEvents(ctx context.Context) error {
 		if err := os.Truncate(path, 0); err != nil { // a read-only disk would repeat the entry forever
 			return err
 		}
-		if err := n.audit.Record(ctx, fsm.Origin{Actor: iam.ActorOperator}, event, n.config.Name, iam.AuditSuccess); err != nil {
+		// The node may stop before it removes the file. The request ID prevents a second entry within fsm.OutcomeLifetime.
+		origin := fsm.Origin{Actor: iam.ActorOperator, RequestID: iam.DerivedID("secret event", note.Name())}
+		if err := n.audit.Record(ctx, origin, event, n.config.Name, iam.AuditSuccess); err != nil {
 			return err
 		}
 		if err := os.Remove(path); err != nil {
