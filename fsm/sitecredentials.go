@@ -120,11 +120,11 @@ func endEverythingAtSites(tx *store.Tx, m Meta, user iam.ID) {
 type EndSiteCredentials struct {
 	User        iam.ID `cbor:"1,keyasint"`
 	WithFactors bool   `cbor:"2,keyasint,omitempty"` // also the second factors that were set up at sites
-	// Only names the types of second factors and keys to end, in place of all the above.
-	Only []iam.CredentialType `cbor:"1192,keyasint,omitempty"`
+	// Only names one type of second factors or keys to end, in place of all the above.
+	Only iam.CredentialType `cbor:"1192,keyasint,omitempty"`
 }
 
-func (c *EndSiteCredentials) needsVersion() uint64 { return withField(len(c.Only) > 0, 7) }
+func (c *EndSiteCredentials) needsVersion() uint64 { return withField(c.Only != "", 7) }
 
 // Kind implements Command.
 func (*EndSiteCredentials) Kind() Kind { return kindEndSiteCredentials }
@@ -138,10 +138,8 @@ func (c *EndSiteCredentials) event() Event {
 
 // Validate implements Command.
 func (c *EndSiteCredentials) Validate() error {
-	for _, t := range c.Only {
-		if new(iam.CredentialEnds).OfType(t) == nil {
-			return iam.Errorf(iam.InternalError, "Only second factors and SSH keys can be ended at sites by their type.")
-		}
+	if c.Only != "" && new(iam.CredentialEnds).OfType(c.Only) == nil {
+		return iam.Errorf(iam.InternalError, "Only second factors and SSH keys can be ended at sites by their type.")
 	}
 	return nil
 }
@@ -152,12 +150,8 @@ func (c *EndSiteCredentials) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, noUser()
 	case tx.SiteCount() == 0:
 		return nil, errNoSites()
-	case len(c.Only) > 0:
-		endAtSites(tx, m, c.User, func(p *iam.SitePerson) {
-			for _, t := range c.Only {
-				*p.Ends.OfType(t) = m.Index
-			}
-		})
+	case c.Only != "":
+		endAtSites(tx, m, c.User, func(p *iam.SitePerson) { *p.Ends.OfType(c.Only) = m.Index })
 	case c.WithFactors:
 		endEverythingAtSites(tx, m, c.User)
 	default:

@@ -62,14 +62,19 @@ func withFormerHoldings(r *store.Reader, u iam.User) iam.User {
 	return u
 }
 
-// ResetNeedsSetupCode tells whether the password alone must not replace the user's second factors, because the account or one of the
-// user's applications requires a second factor. Former roles and groups count too, because they may be given back. It may read all
-// clients, so commands must not call it.
+// ResetNeedsSetupCode tells whether the password alone must not replace the user's second factors. Former roles and groups count
+// too, because they may be given back.
 func ResetNeedsSetupCode(r *store.Reader, u iam.User) bool {
-	hadFactor := HasFactorToReset(r, u)
-	if hadFactor {
+	if HasFactorToReset(r, u) {
 		u = withFormerHoldings(r, u)
 	}
+	return ReliesOnSecondFactor(r, u)
+}
+
+// ReliesOnSecondFactor tells whether the account requires a second factor, or the user has one and an application of theirs requires it.
+// It may read all clients, so commands must not call it.
+func ReliesOnSecondFactor(r *store.Reader, u iam.User) bool {
+	hadFactor := HasFactorToReset(r, u)
 	u.AwaitsFactor = false
 	standing := StandingOf(Moment{State: r, Now: r.Now(), Version: Latest}, u)
 	if standing.NeedsSecondFactor(nil) {

@@ -101,8 +101,8 @@ func (s *Service) ReportLostDevice(ctx context.Context, t Target, onDevice []str
 			}
 		}
 	}
-	if len(loss.atSites) > 0 {
-		if done.Index, err = s.removeLostAtSites(ctx, t, loss.atSites); err != nil {
+	for _, lost := range loss.atSites {
+		if done.Index, err = s.removeLostAtSites(ctx, t, lost); err != nil {
 			return done, err
 		}
 	}
@@ -133,9 +133,9 @@ func (s *Service) removeLostCredential(ctx context.Context, t Target, c access.C
 }
 
 // removeLostAtSites ends all of the person's credentials at sites while an unfinished upgrade allows nothing finer.
-func (s *Service) removeLostAtSites(ctx context.Context, t Target, types []iam.CredentialType) (uint64, error) {
+func (s *Service) removeLostAtSites(ctx context.Context, t Target, lost iam.CredentialType) (uint64, error) {
 	res, err := s.on(ctx, t, access.RemoveFactors, func(u iam.User) (fsm.Command, error) {
-		cmd := &fsm.EndSiteCredentials{User: u.ID, Only: types}
+		cmd := &fsm.EndSiteCredentials{User: u.ID, Only: lost}
 		meta, err := s.State.Store.Meta()
 		if meta.Needs < fsm.Needs(cmd) {
 			cmd = &fsm.EndSiteCredentials{User: u.ID, WithFactors: true}
