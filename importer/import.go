@@ -72,7 +72,7 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	send.waits = o.Patience
 	send.chooseFactorRule(s)
 	read := &reader{source: s, sessions: o.Sessions, dryRun: o.DryRun, divisible: o.OnConflict != api.ConflictFail, rows: o.Batch, patience: o.Patience, say: o.Say}
-	report.Outcome.StayedBehind = s.stayedBehind()
+	report.Outcome.describeSource(s)
 	passed, err := read.passed(ctx, from)
 	if err == nil {
 		err = send.findMissing(ctx, read)

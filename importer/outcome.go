@@ -22,6 +22,8 @@ type Outcome struct {
 	Changes map[string]int `json:"changes,omitempty"`
 	// StayedBehind names the tables and columns of a database that are not imported.
 	StayedBehind []string `json:"stayed_behind,omitempty"`
+	// EmailOnly says that no column of a database is read as the username.
+	EmailOnly bool `json:"email_only,omitempty"`
 }
 
 // NotImported is the reason in Outcome.CannotSignIn for users whom the cluster does not have.
@@ -83,6 +85,12 @@ func (o *Outcome) addBatch(users int, sent []api.ImportUser, answer api.ImportRe
 		users -= n
 	}
 	o.addUsers(NotImported, users)
+}
+
+// describeSource adds what follows from the mapping alone.
+func (o *Outcome) describeSource(s *Source) {
+	o.StayedBehind = s.stayedBehind()
+	o.EmailOnly = slices.Contains(s.tables[usersShape].missing, "username")
 }
 
 // stayedBehind names the columns and the tables about people that an import does not bring.

@@ -60,6 +60,23 @@ func TestDryRunImportAndVerifyAgreeOnTheOutcome(t *testing.T) {
 	}
 }
 
+func TestOutcomeSaysWhenUsernamesStayBehind(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, `ALTER TABLE users RENAME username TO call_sign;
+		ALTER TABLE users ADD email text; UPDATE users SET email = call_sign || '@example.org'`)
+	o := options(t, n)
+	o.DryRun = true
+	for emailOnly, columns := range map[bool]map[string]*string{true: nil, false: {"username": new("call_sign")}} {
+		source, err := importer.Open(t.Context(), database, importer.Mapping{Tables: map[string]importer.TableMapping{"users": {Columns: columns}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if report, err := source.Import(t.Context(), o); err != nil || report.Outcome.EmailOnly != emailOnly {
+			t.Errorf("with the columns %v: %+v, %v", columns, report, err)
+		}
+	}
+}
+
 // shopSchema has one row with the ID 1 in each table.
 const shopSchema = `
 	CREATE TABLE accounts (id int PRIMARY KEY, login text, email text, digest text, first_name text, is_active bool, is_verified bool, is_superuser bool,

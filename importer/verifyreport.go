@@ -25,7 +25,7 @@ func (v *verifier) countUser(s *api.ImportUser, here iam.User) {
 // completeReport adds who was not imported, and everything in which a change would have gone unnoticed.
 func (v *verifier) completeReport(s *Source) {
 	outcome := &v.report.Outcome
-	outcome.StayedBehind = s.stayedBehind()
+	outcome.describeSource(s)
 	for _, k := range v.report.Kinds {
 		if k.Kind == usersShape.kind {
 			outcome.addUsers(NotImported, int(k.Source)-outcome.Users)

@@ -47,6 +47,10 @@ func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
 		reasons[cmp.Or(obstacleWords[access.Decision(reason)], strings.ReplaceAll(reason, "_", " "))] = n
 	}
 	printNames(out, "Can't sign in: ", largestFirst(reasons))
+	if o.EmailOnly {
+		printWrapped(out, "Usernames: ", "none, so people sign in with their email address. If they use another name today, "+
+			"set tables.users.columns.username to its column in the mapping.")
+	}
 	if len(o.Roles) == 0 {
 		printWrapped(out, "Roles: ", "nobody has one from the source.")
 	}
