@@ -73,6 +73,8 @@ type Meta struct {
 	cause iam.Cause
 	// inferred says that nobody is known to have decided a loss of roles or groups; see doubtKeys.
 	inferred bool
+	// suspendsKeys says that API keys and device passwords are suspended instead of removed; see feeding.signingOut.
+	suspendsKeys bool
 }
 
 func (m Meta) because(cause iam.Cause) Meta {

@@ -183,7 +183,11 @@ func (c *BeginFeed) event() Event {
 }
 
 func (c *BeginFeed) needsVersion() uint64 {
-	return max(withField(!sameRow(c.Head, c.Head.InFormat1()), 5), withField(c.Head.Posix != (iam.PosixRange{}), 6))
+	return max(
+		withField(!sameRow(c.Head, c.Head.InFormat1()), 5),
+		withField(c.Head.Posix != (iam.PosixRange{}), 6),
+		withField(c.Head.KeysFrom != 0, iam.SuspensionsSince),
+	)
 }
 
 // Validate implements Command.
@@ -242,7 +246,7 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.PreconditionFailed, "The data update (feed) from the main cluster was not imported, because it collided with another change at this site. Try again.")
 	}
 	c.takeSettings(tx, m, settings, center)
-	center.Intake = iam.FeedIntake{Upload: c.Upload, Parts: c.Parts, Applying: true}
+	center.Intake = iam.FeedIntake{Upload: c.Upload, Parts: c.Parts, Applying: true, SharedHistory: c.Head.SharedHistory(center.Begun)}
 	if restore, lost := c.Head.LostAfter(center.Begun.Mark); lost {
 		center.Intake.RestoredAt = restore.At
 	}
@@ -317,7 +321,7 @@ func (*AdvanceFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	if in.Part < in.Parts {
 		term, _ := tx.FeedTerm()
-		f := feeding{tx: tx, m: m, restoredAt: in.RestoredAt, sharesPasskeys: term.SharesPasskeys, begun: tx.Changed()}
+		f := feeding{tx: tx, m: m, restoredAt: in.RestoredAt, sharedHistory: in.SharedHistory, sharesPasskeys: term.SharesPasskeys, begun: tx.Changed()}
 		part, _ := tx.FeedPart(in.Part)
 		for ; in.Done < len(part.Changes) && f.hasRoomFor(part.Changes[in.Done]); in.Done++ {
 			f.applyChange(part.Changes[in.Done])

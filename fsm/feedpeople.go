@@ -59,6 +59,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	if row.Reviewed {
 		f.liftReview(u)
 	} else if !u.Blocked && f.revives(old, u, was, *memo) {
+		m.suspendsKeys = f.sharedHistory != 0
 		blockUser(tx, m, u, iam.Block{Review: true})
 		granted(tx, m, "user.blocked", u.ID.String(), []string{"review"})
 	}
@@ -155,7 +156,9 @@ func (f feeding) withdrawFromUser(old, u iam.User, was, is iam.FedRow) {
 		if len(tx.SessionsOf(u.ID, 1)) > 0 {
 			f.audit("user.revoked", u.ID.String())
 		}
-		endSessionsOf(tx, f.sparing(), u.ID)
+		signOut := f.signingOut(was, is)
+		signOut.suspendsKeys = signOut.suspendsKeys && !reset && !demoted(m, old, u)
+		endSessionsOf(tx, signOut, u.ID)
 		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
 	}
 	if iam.Fold(u.Email) != iam.Fold(old.Email) {

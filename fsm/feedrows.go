@@ -13,6 +13,7 @@ type feeding struct {
 	tx             *store.Tx
 	m              Meta
 	restoredAt     iam.Time // see iam.FeedIntake
+	sharedHistory  uint64   // see iam.FeedIntake
 	sharesPasskeys bool
 	begun          int // how many rows the transaction had changed before this step
 }
@@ -307,8 +308,7 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	replaceClient(tx, f.sparing(), old, &c)
 	grantedToClient(tx, m, old, c)
 	if was.Sessions != row.Sessions && c.SessionsFrom != m.Index {
-		_, _ = (&RevokeIssued{Client: c.ClientID}).apply(tx, f.sparing()) // which refuses nothing
-		f.audit("client.revoked", c.ClientID)
+		f.revokeFedClient(c, was, *memo)
 	} else if was.Tokens != row.Tokens {
 		revokeAccessTokens(tx, m, c)
 	}

@@ -105,7 +105,9 @@ func APIKeySuspended(r *store.Reader, k iam.APIKey) bool {
 
 // SuspendedAPIKeys returns all keys that can be resumed, oldest first.
 func SuspendedAPIKeys(m Moment) []iam.APIKey {
-	if epoch, _ := m.State.Epoch(); !epoch.Suspends {
+	epoch, _ := m.State.Epoch()
+	center, _ := m.State.Center()
+	if !epoch.Suspends && len(center.Begun.Restores) == 0 {
 		return nil
 	}
 	return slices.DeleteFunc(m.State.AllAPIKeys(), func(k iam.APIKey) bool { return !APIKeySuspended(m.State, k) || APIKeyEnded(m, k) })

@@ -52,6 +52,8 @@ type FeedIntake struct {
 	Changes  int  `cbor:"6,keyasint,omitempty"` // done in all
 	// RestoredAt is set if the center has lost a state that this site knew. Whoever gets something back is blocked.
 	RestoredAt Time `cbor:"7,keyasint,omitempty"`
+	// SharedHistory is FeedHead.SharedHistory of this feed and the one before.
+	SharedHistory uint64 `cbor:"1190,keyasint,omitempty"`
 }
 
 // FeedPart is some changes of a FeedIntake.

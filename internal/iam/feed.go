@@ -52,6 +52,23 @@ type FeedHead struct {
 	DisabledAccounts []ID `cbor:"451,keyasint,omitempty"`
 
 	Posix PosixRange `cbor:"910,keyasint,omitzero"` // the center's Settings.Posix
+
+	// KeysFrom is the center's Epoch.APIKeysFrom, or at least 1, if a restore or a recovery began its epoch. Otherwise it is 0.
+	KeysFrom uint64 `cbor:"1190,keyasint,omitempty"`
+}
+
+// SharedHistory returns the log index below which an earlier feed had the same history as this one, if only restores have begun
+// epochs since. It is 0 if there was no restore, or if the center has also revoked everything on purpose.
+func (h FeedHead) SharedHistory(earlier FeedHead) uint64 {
+	i := slices.IndexFunc(h.Restores, func(r Restore) bool { return r.Epoch > earlier.Mark.Epoch })
+	if i < 0 || h.KeysFrom == 0 || h.Recipient != earlier.Recipient {
+		return 0
+	}
+	shared := min(h.Restores[i].Index, earlier.Mark.Index+1)
+	if h.KeysFrom >= shared {
+		return 0
+	}
+	return shared
 }
 
 // LostAfter returns the restore by which the center has lost a state that an earlier feed described.

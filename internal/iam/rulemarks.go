@@ -28,7 +28,7 @@ type RuleMarks struct {
 	SecretRevived bool `cbor:"1193,keyasint,omitempty"`
 	// OriginsAdopted, of the settings, says that the audit log of earlier releases was searched for lost providers and revived secrets.
 	OriginsAdopted bool `cbor:"1194,keyasint,omitempty"`
-	// Returned is the SessionsFrom that a client got when it returned to this site. That one ends no keys of people.
+	// Returned is the SessionsFrom that a client got when it returned to this site, or after a restore of the center. That one ends no keys.
 	Returned uint64 `cbor:"1191,keyasint,omitempty"`
 	// Unvouched says that the audit log has announced that no provider vouches for a user. One provider can have too many users for the
 	// command that changes it, so the state before a command does not tell.

@@ -116,6 +116,9 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 	if !state.SinceVersion(f.State, 6, true) {
 		a.begin.Head.Posix = iam.PosixRange{}
 	}
+	if !state.SinceVersion(f.State, iam.SuspensionsSince, true) {
+		a.begin.Head.KeysFrom = 0
+	}
 	o.RequestID, a.begin.Upload = iam.ID{}, iam.NewID()
 	for a.begin.Parts = 0; len(d.steps) > 0; a.begin.Parts++ {
 		part, err := d.nextPart(a.begin.Parts)

@@ -90,6 +90,9 @@ func (s *snapshot) describe(r *store.Reader, people int) {
 		Passwords: settings.Passwords, PasskeyDomain: settings.PasskeyDomain(), DisabledAccounts: r.SiteStatus(s.site.ID).DisabledAccounts, Security: settings.Security(),
 		Posix: settings.Posix,
 	}
+	if epoch.Suspends {
+		s.head.KeysFrom = max(1, epoch.APIKeysFrom())
+	}
 }
 
 // sentTo returns what finds the part of everything that a site was sent in which an id would be. It reads each part once.

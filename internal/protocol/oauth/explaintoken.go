@@ -135,7 +135,7 @@ func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 		return tokenVerdict{string(view.StageToken), "The API key was revoked automatically. This happens, for example, when its owner loses access to the application, " +
 			"or when a second factor becomes required.", "If the owner still has access or gets it back, create a new API key."}
 	case access.APIKeySuspended(m.State, k):
-		return tokenVerdict{"api_key_suspended", "The API key was suspended when the cluster was restored or recovered.", "Review the suspended keys with: keystone api-key suspended"}
+		return tokenVerdict{"api_key_suspended", "The API key was suspended after a restore or a recovery.", "Review the suspended keys with: keystone api-key suspended"}
 	}
 	claims := &token.Claims{Type: token.TypeAccess, Subject: k.Owner.String(), ClientID: k.ClientID}
 	if k.Service {

@@ -100,7 +100,7 @@ func partyName(p api.CredentialParty) string { return cmp.Or(p.Name, p.Kind) }
 
 func suspendedKeysCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: "suspended", Short: "List the API keys and device passwords that were suspended when the cluster was restored or recovered", Args: cobra.NoArgs, Example: "  keystone api-key suspended",
+		Use: "suspended", Short: "List the API keys and device passwords that were suspended after a restore or a recovery", Args: cobra.NoArgs, Example: "  keystone api-key suspended",
 	}))
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
@@ -148,7 +148,7 @@ func resumeKeysCommand() *cobra.Command {
 
 func discardKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will be revoked permanently", "API keys revoked", "Revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
-		Use: "discard [ID...]", Short: "Permanently revoke API keys and device passwords that were suspended when the cluster was restored or recovered", Example: "  keystone api-key discard --all",
+		Use: "discard [ID...]", Short: "Permanently revoke API keys and device passwords that were suspended after a restore or a recovery", Example: "  keystone api-key discard --all",
 	})
 }
 

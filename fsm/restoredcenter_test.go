@@ -1,0 +1,63 @@
+package fsm
+
+import (
+	"testing"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+func TestRestoredCenterSuspendsKeysAtSites(t *testing.T) {
+	// The site knows the history up to index 20, and the backup ends before index 15.
+	const lostFrom = 15
+	type restoredFeed struct {
+		head   *iam.FeedHead
+		user   *iam.FedUser
+		client *iam.FedClient
+	}
+	for name, c := range map[string]struct {
+		change    func(restoredFeed)
+		resumable bool
+	}{
+		"only the restore":         {func(restoredFeed) {}, true},
+		"nothing known was lost":   {func(f restoredFeed) { f.head.Restores[0].Index = 30 }, true},
+		"all revoked long ago":     {func(f restoredFeed) { f.head.KeysFrom = lostFrom - 1 }, true},
+		"blocked for a review":     {func(f restoredFeed) { f.user.PasswordChangedAt-- }, true},
+		"an older center":          {func(f restoredFeed) { f.head.KeysFrom = 0 }, false},
+		"another center":           {func(f restoredFeed) { f.head.Recipient = "other" }, false},
+		"all revoked since":        {func(f restoredFeed) { f.head.KeysFrom = lostFrom }, false},
+		"signed out again":         {func(f restoredFeed) { f.user.Sessions.Index = lostFrom + 1 }, false},
+		"has a new password":       {func(f restoredFeed) { f.user.PasswordChangedAt++ }, false},
+		"factors were reset":       {func(f restoredFeed) { f.user.Factors = 40 }, false},
+		"disabled":                 {func(f restoredFeed) { f.user.Active = false }, false},
+		"the client was revoked":   {func(f restoredFeed) { f.client.Sessions.Index = 40 }, false},
+		"the client is turned off": {func(f restoredFeed) { f.client.Client.Active = false }, false},
+	} {
+		m := joinedSite(t)
+		m.takeFeed(fedCem(func(u *iam.FedUser) { u.Sessions.Index = lostFrom + 3 }))
+		m.do(keyForApplication(cem, "wiki"))
+
+		user := fedCem(func(u *iam.FedUser) { u.Sessions.Epoch = 1 })
+		app := fedClient(wiki, "wiki", func(c *iam.FedClient) { c.Sessions.Epoch = 1 })
+		head := afterRestore(m.nextFeed()).Head
+		head.Restores[0].Index = lostFrom
+		head.KeysFrom = 1
+		c.change(restoredFeed{&head, user.User, app.Client})
+		begin := m.stage(app, user)
+		begin.Head = head
+		m.applyFeed(begin)
+
+		m.view(func(r *store.Reader) {
+			if listed := len(access.SuspendedAPIKeys(m.latest(r))) == 1; listed != c.resumable {
+				t.Errorf("%s: the key is listed as suspended: %t", name, listed)
+			}
+		})
+		m.do(&BlockUser{User: cem, Lift: true})
+		m.do(&ResumeAPIKeys{IDs: []iam.ID{cem}})
+		if works := m.lastingKeyWorks(cem); works != c.resumable {
+			t.Errorf("%s: the key works after it was resumed: %t", name, works)
+		}
+		m.check()
+	}
+}
