@@ -68,7 +68,9 @@ func (c *CreateAPIKey) apply(tx *store.Tx, m Meta) (any, error) {
 	case !k.Device && len(live) >= iam.MaxAPIKeys:
 		return nil, iam.Errorf(iam.Conflict, "A person or service can have at most %d API keys: revoke one first.", iam.MaxAPIKeys)
 	}
-	removeEndedAPIKeys(tx, m, k.Owner)
+	if !hasRoomForDormantKeys(tx, m, k.Owner) {
+		removeEndedAPIKeys(tx, m, k.Owner)
+	}
 	tx.PutAPIKey(k)
 	granted(tx, m, string(k.Type())+".created", ownerInAudit(k), append([]string{k.ID.String()}, difference(nil, k.Scope, func(s string) string { return s })...))
 	return k, nil

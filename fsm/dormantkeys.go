@@ -6,6 +6,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // A feed doesn't say why a person or a client is missing from it. So a site keeps people's API keys and device passwords, and decides
@@ -63,11 +64,23 @@ func (f feeding) returnKeys(u iam.User, d iam.DormantAccount, is iam.FedRow) (re
 // followLosses ends what a fed person has at the applications that they have lost since the last feed.
 func (f feeding) followLosses(old, u iam.User, was, is iam.MembershipLosses) {
 	m := f.m
-	m.inferred = is.OnlyInferredSince(was)
+	m.inferred = is.OnlyInferredSince(was) || f.noActSince(was.Decided, is.Decided)
 	withdrawApplications(f.tx, m, old, u)
 	if is.Decided != was.Decided { // the loss may concern a dormant client, whose keys count as ended until it returns
 		removeEndedAPIKeys(f.tx, m, u.ID)
 	}
+}
+
+// keyAwaitsClient tells whether a site has a key whose client is gone, and may return.
+func keyAwaitsClient(tx *store.Tx, m Meta, id iam.ID) bool {
+	k, _ := tx.APIKey(id)
+	client := access.ClientNamed(&tx.Reader, k.ClientID)
+	return m.Has(ruleKeysOutlastDoubt) && tx.IsSite() && client != nil && client.ID.IsZero()
+}
+
+// hasRoomForDormantKeys tells whether an owner can get another key without losing those that may return with their client.
+func hasRoomForDormantKeys(tx *store.Tx, m Meta, owner iam.ID) bool {
+	return m.Has(ruleKeysOutlastDoubt) && tx.IsSite() && len(tx.APIKeysOf(owner)) < min(iam.MaxAPIKeys, iam.MaxDevicePasswords)
 }
 
 // keepClientKeysDormant notes which keys were valid for a client that is about to be removed. The keys stay stored, and count as ended.

@@ -88,6 +88,9 @@ func TestKeysReturnToASite(t *testing.T) {
 	decided := func(u *iam.FedUser) { u.Losses.Decided = 6 }
 	maker := person(40, "maker")
 	maker.Superuser = true
+	addKey := func(m *machine) {
+		m.do(&CreateAPIKey{Key: iam.APIKey{ID: id('k', 9), Owner: cem, Name: "other", Digest: digest(78)}, Days: 365})
+	}
 	lockDownMaker := func(m *machine) { m.do(&LockDownUser{ID: maker.ID}) }
 	type steps []func(*machine)
 	for name, c := range map[string]struct {
@@ -110,6 +113,8 @@ func TestKeysReturnToASite(t *testing.T) {
 		"client has changed":      {steps{feed(noApp), feed(changedApp), feed(noApp), feed(changedApp)}, false},
 		"no client, group taken":  {steps{feed(noApp), feed(fedCem(offDeck, decided)), feed(app, fedCem(decided))}, false},
 		"no client, maker stolen": {steps{feed(noApp), lockDownMaker, feed(app)}, false},
+		"no client, another key":  {steps{feed(noApp), addKey, feed(app)}, true},
+		"new key, maker stolen":   {steps{feed(noApp), addKey, feed(app), lockDownMaker}, false},
 		"both back":               {steps{feed(noApp, noCem), feed(app, fedCem())}, true},
 	} {
 		m := joinedSite(t)

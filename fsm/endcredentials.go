@@ -37,7 +37,6 @@ func removeCredentials(tx *store.Tx, m Meta, owner iam.ID, of iam.CredentialType
 		tx.DeleteTicket(ticketKinds[of].purpose, owner)
 	case iam.TypeAPIKey, iam.TypeDevicePassword, iam.TypeSSHCertificate:
 		if kind, _ := access.KindOfCredential(of); m.suspendsKeys && kind.Restore == access.RestoreSuspends {
-			suspendKeysAtSite(tx, owner, of)
 			return
 		}
 		removeAPIKeys(tx, owner, func(k iam.APIKey) bool { return k.Type() == of })

@@ -322,6 +322,7 @@ func (*AdvanceFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	if in.Part < in.Parts {
 		term, _ := tx.FeedTerm()
 		f := feeding{tx: tx, m: m, restoredAt: in.RestoredAt, sharedHistory: in.SharedHistory, sharesPasskeys: term.SharesPasskeys, begun: tx.Changed()}
+		f.suspendKeysAfterRestore()
 		part, _ := tx.FeedPart(in.Part)
 		for ; in.Done < len(part.Changes) && f.hasRoomFor(part.Changes[in.Done]); in.Done++ {
 			f.applyChange(part.Changes[in.Done])
@@ -350,6 +351,9 @@ func finishFeed(tx *store.Tx, m Meta, center iam.Center) {
 	}
 	if n := center.Intake.Changes; n > 0 {
 		granted(tx, m, "site.feed_applied", center.Begun.Name, []string{"changes:", strconv.Itoa(n)})
+	}
+	if center.Intake.SharedHistory != 0 {
+		granted(tx, m, "site.keys_suspended", center.Begun.Name, []string{"restore"})
 	}
 	term, _ := tx.FeedTerm()
 	term.AsOf, term.ValidUntil, term.Extensions = center.Begun.Mark.AsOf, center.Begun.ValidUntil, iam.FeedExtensions{}

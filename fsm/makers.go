@@ -92,6 +92,7 @@ func (maker credentialMaker) record(tx *store.Tx, m Meta, before *store.Reader, 
 		switch i := slices.IndexFunc(is, func(c access.Credential) bool { return c.ID == made.ID }); {
 		case i >= 0 && !isNew(is[i]):
 		case i >= 0 && m.Has(ruleKeysOutlastDoubt) && !slices.Contains(before.MadeFor(owner), made) && isKey(made): // see returnKeys
+		case i < 0 && keyAwaitsClient(tx, m, made.ID):
 		case i >= 0 && maker.byPassword && !made.Maker.IsZero() && m.At.Sub(made.At) < passwordReviewTime:
 			made.EndsWithMaker = false // it is usually the owner's, so a lock-down only lists it
 			tx.PutMade(made)

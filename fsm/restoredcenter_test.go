@@ -24,6 +24,8 @@ func TestRestoredCenterSuspendsKeysAtSites(t *testing.T) {
 		"nothing known was lost":   {func(f restoredFeed) { f.head.Restores[0].Index = 30 }, true},
 		"all revoked long ago":     {func(f restoredFeed) { f.head.KeysFrom = lostFrom - 1 }, true},
 		"blocked for a review":     {func(f restoredFeed) { f.user.PasswordChangedAt-- }, true},
+		"joined after the backup":  {func(f restoredFeed) { f.user.Groups = nil }, true},
+		"removed since":            {func(f restoredFeed) { f.user.Groups, f.user.Losses.Decided = nil, 40 }, false},
 		"an older center":          {func(f restoredFeed) { f.head.KeysFrom = 0 }, false},
 		"another center":           {func(f restoredFeed) { f.head.Recipient = "other" }, false},
 		"all revoked since":        {func(f restoredFeed) { f.head.KeysFrom = lostFrom }, false},
@@ -35,11 +37,16 @@ func TestRestoredCenterSuspendsKeysAtSites(t *testing.T) {
 		"the client is turned off": {func(f restoredFeed) { f.client.Client.Active = false }, false},
 	} {
 		m := joinedSite(t)
-		m.takeFeed(fedCem(func(u *iam.FedUser) { u.Sessions.Index = lostFrom + 3 }))
+		forDeck := func(c *iam.FedClient) { c.Client.AllowedGroups = []iam.ID{deck} }
+		m.takeFeed(fedClient(wiki, "wiki", forDeck), fedCem(func(u *iam.FedUser) { // acts that the restore undoes
+			u.Sessions.Index = lostFrom + 3
+			u.Factors = lostFrom + 3
+			u.Losses.Decided = lostFrom + 3
+		}))
 		m.do(keyForApplication(cem, "wiki"))
 
 		user := fedCem(func(u *iam.FedUser) { u.Sessions.Epoch = 1 })
-		app := fedClient(wiki, "wiki", func(c *iam.FedClient) { c.Sessions.Epoch = 1 })
+		app := fedClient(wiki, "wiki", forDeck, func(c *iam.FedClient) { c.Sessions.Epoch = 1 })
 		head := afterRestore(m.nextFeed()).Head
 		head.Restores[0].Index = lostFrom
 		head.KeysFrom = 1
@@ -53,11 +60,39 @@ func TestRestoredCenterSuspendsKeysAtSites(t *testing.T) {
 				t.Errorf("%s: the key is listed as suspended: %t", name, listed)
 			}
 		})
+		user.User.Groups = []iam.ID{deck}
+		m.takeFeed(user)
 		m.do(&BlockUser{User: cem, Lift: true})
 		m.do(&ResumeAPIKeys{IDs: []iam.ID{cem}})
 		if works := m.lastingKeyWorks(cem); works != c.resumable {
 			t.Errorf("%s: the key works after it was resumed: %t", name, works)
 		}
 		m.check()
+	}
+}
+
+func TestRestoredCenterSuspendsLocalKeysForItsApplications(t *testing.T) {
+	for clientID, want := range map[string]int{"wiki": 1, "app": 0, "": 0} {
+		m := joinedSite(t)
+		m.do(keyForApplication(bob, clientID))
+		begin := afterRestore(m.stage(fedClient(wiki, "wiki", func(c *iam.FedClient) { c.Sessions.Epoch = 1 })))
+		begin.Head.Restores[0].Index = 5
+		begin.Head.KeysFrom = 1
+		m.applyFeed(begin)
+		m.view(func(r *store.Reader) {
+			if got := len(access.SuspendedAPIKeys(m.latest(r))); got != want {
+				t.Errorf("for the client %q, %d keys are suspended", clientID, got)
+			}
+		})
+	}
+}
+
+func TestNewerBackupAfterAnOlderOne(t *testing.T) {
+	older := iam.FeedHead{Mark: iam.FeedMark{Epoch: 100, Index: 5000}, Restores: []iam.Restore{{Epoch: 100, Index: 10}}}
+	for revokedAll, want := range map[uint64]uint64{9: 10, 15: 0} {
+		newer := iam.FeedHead{KeysFrom: revokedAll, Restores: []iam.Restore{{Epoch: 200, Index: 20}}}
+		if got := newer.SharedHistory(older); got != want {
+			t.Errorf("everything was revoked at %d: the shared history ends at %d, want %d", revokedAll, got, want)
+		}
 	}
 }

@@ -47,7 +47,6 @@ func (c *ResumeAPIKeys) apply(tx *store.Tx, m Meta) (any, error) {
 			continue
 		}
 		k.Index = m.Index
-		k.CenterRestored = false
 		tx.PutAPIKey(k)
 		granted(tx, m, string(k.Type())+".resumed", ownerInAudit(k), []string{id.String()})
 	}

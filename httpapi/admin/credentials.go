@@ -15,7 +15,7 @@ import (
 // maxMadeListed bounds the credentials that one answer lists as made for others.
 const maxMadeListed = 1000
 
-const suspendedKeysWarning = "These keys were suspended when this cluster or its center was restored from a backup or recovered after a failure. " +
+const suspendedKeysWarning = "These keys were suspended when this cluster or its main cluster was restored from a backup or recovered after a failure. " +
 	"Recent revocations may have been lost then, so the list may include keys that somebody had revoked. Resuming such a key makes it work again. Resume only keys that you know are still needed."
 
 func (a *API) credentialRoutes() []engine.Route {

@@ -100,14 +100,19 @@ func APIKeyGraceEnd(m Moment, k iam.APIKey) iam.Time {
 // after the backup was made.
 func APIKeySuspended(r *store.Reader, k iam.APIKey) bool {
 	epoch, _ := r.Epoch()
-	return epoch.Suspended(k)
+	return epoch.Suspended(k) || (k.Index < r.RuleMarks(iam.ID{}).CenterRestored && centerCanRevoke(r, k))
+}
+
+// centerCanRevoke tells whether a key's owner or application comes from this site's center.
+func centerCanRevoke(r *store.Reader, k iam.APIKey) bool {
+	owner, _ := r.User(k.Owner)
+	client := ClientNamed(r, k.ClientID)
+	return owner.Fed || (client != nil && client.Fed)
 }
 
 // SuspendedAPIKeys returns all keys that can be resumed, oldest first.
 func SuspendedAPIKeys(m Moment) []iam.APIKey {
-	epoch, _ := m.State.Epoch()
-	center, _ := m.State.Center()
-	if !epoch.Suspends && len(center.Begun.Restores) == 0 {
+	if epoch, _ := m.State.Epoch(); !epoch.Suspends && m.State.RuleMarks(iam.ID{}).CenterRestored == 0 {
 		return nil
 	}
 	return slices.DeleteFunc(m.State.AllAPIKeys(), func(k iam.APIKey) bool { return !APIKeySuspended(m.State, k) || APIKeyEnded(m, k) })

@@ -48,8 +48,6 @@ type APIKey struct {
 	InDoubtSince Time `cbor:"1190,keyasint,omitempty"`
 	// DoubtEnded is the log index at which the access last returned. Earlier gaps in it don't end the key.
 	DoubtEnded uint64 `cbor:"1191,keyasint,omitempty"`
-	// CenterRestored says that a site has suspended the key after a restore of its center.
-	CenterRestored bool `cbor:"1192,keyasint,omitempty"`
 }
 
 // Type tells an API key from a device password and an SSH certificate.

@@ -44,5 +44,5 @@ func (e Epoch) Of(index uint64) uint64 {
 // MaxReason bounds Epoch.Reason in bytes.
 const MaxReason = 200
 
-// Suspended tells whether an API key that has not ended waits to be resumed, after a restore here or at the center.
-func (e Epoch) Suspended(k APIKey) bool { return k.CenterRestored || k.Index < e.Base().Index }
+// Suspended tells whether an API key that has not ended is older than the epoch, and so waits to be resumed.
+func (e Epoch) Suspended(k APIKey) bool { return k.Index < e.Base().Index }

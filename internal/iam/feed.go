@@ -60,15 +60,24 @@ type FeedHead struct {
 // SharedHistory returns the log index below which an earlier feed had the same history as this one, if only restores have begun
 // epochs since. It is 0 if there was no restore, or if the center has also revoked everything on purpose.
 func (h FeedHead) SharedHistory(earlier FeedHead) uint64 {
-	i := slices.IndexFunc(h.Restores, func(r Restore) bool { return r.Epoch > earlier.Mark.Epoch })
-	if i < 0 || h.KeysFrom == 0 || h.Recipient != earlier.Recipient {
+	restored := slices.ContainsFunc(h.Restores, func(r Restore) bool { return r.Epoch > earlier.Mark.Epoch })
+	if !restored || h.KeysFrom == 0 || h.Recipient != earlier.Recipient {
 		return 0
 	}
-	shared := min(h.Restores[i].Index, earlier.Mark.Index+1)
+	shared := earlier.Mark.Index + 1
+	for _, r := range slices.Concat(h.Restores, earlier.Restores) { // a restore can also undo another restore
+		if !h.hasRestore(r) || !earlier.hasRestore(r) {
+			shared = min(shared, r.Index)
+		}
+	}
 	if h.KeysFrom >= shared {
 		return 0
 	}
 	return shared
+}
+
+func (h FeedHead) hasRestore(r Restore) bool {
+	return slices.ContainsFunc(h.Restores, func(own Restore) bool { return own.Epoch == r.Epoch })
 }
 
 // LostAfter returns the restore by which the center has lost a state that an earlier feed described.

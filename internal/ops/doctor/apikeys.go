@@ -13,14 +13,14 @@ const (
 
 var keysSuspendedText = text{
 	keysSuspended, warning, "%d API {key was|keys were} suspended after a restore or a recovery.",
-	"These keys don't work for now, because the backup may have brought back keys that you had revoked. " +
+	"These keys don't work for now, because this cluster or its main cluster may have lost revocations. " +
 		"Review each key. Then run keystone api-key resume for those that should work, and keystone api-key discard for the others.",
 	"keystone api-key suspended", "connect/service-credentials.html#api-keys",
 }
 
 var devicePasswordsSuspendedText = text{
 	devicePasswordsSuspended, warning, "%d device {password was|passwords were} suspended after a restore or a recovery.",
-	"These passwords for LDAP and RADIUS don't work for now, because the backup may have brought back passwords that you had revoked. " +
+	"These passwords for LDAP and RADIUS don't work for now, because this cluster or its main cluster may have lost revocations. " +
 		"The commands for API keys also manage device passwords. Review each password. " +
 		"Then run keystone api-key resume for those that should work, and keystone api-key discard for the others.",
 	"keystone api-key suspended", "connect/wifi-and-vpn.html#device-passwords",

@@ -77,4 +77,10 @@ func (s *Service) chooseSuspendedKeys(ctx context.Context, choice KeyChoice) (ch
 }
 
 // IsSuspended tells whether a key that has not ended waits to be resumed.
-func (s *Service) IsSuspended(k iam.APIKey) bool { return s.View.Epoch().Suspended(k) }
+func (s *Service) IsSuspended(k iam.APIKey) (suspended bool) {
+	err := s.State.Read(func(r *store.Reader) error {
+		suspended = access.APIKeySuspended(r, k)
+		return nil
+	})
+	return suspended && err == nil
+}

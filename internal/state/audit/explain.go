@@ -46,7 +46,7 @@ var explanations = map[iam.Cause]string{
 	iam.CauseClientDisabled:         "The application is disabled.",
 	iam.CauseReservedName:           "The application could mistake this name for a system account or for another person. Rename the user, or set the user's attribute allowed_login_name to this name.",
 	iam.CauseUnverifiedName:         "The person entered an email address that is not confirmed. They can sign in with their username.",
-	iam.CauseWrongDevicePassword:    "The password that Keystone generated for this device is wrong, has expired, was revoked, or is for another application.",
+	iam.CauseWrongDevicePassword:    "The password that Keystone generated for this device is wrong, has expired, was revoked, is suspended after a restore, or is for another application.",
 	iam.CauseDevicePasswordRequired: "A device password is needed: the application does not accept this user's account password.",
 	iam.CauseCodeRequired:           "The sign-in used a generated device password, PEAP or MS-CHAPv2. This application needs the account password and an authenticator code instead.",
 	iam.CauseNoMasterSecret:         "The phone or laptop uses TLS 1.2 without Extended Master Secret, so no session keys can be made. Update the device's operating system.",

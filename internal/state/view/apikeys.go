@@ -126,7 +126,7 @@ func (m *memory) assessKey(digest secret.Digest, now iam.Time) *knownKey {
 	err := m.rights.store.View(func(r *store.Reader) error {
 		r.SetNow(now)
 		moment := access.Moment{State: r, Now: now, Version: access.Latest, Settings: func() iam.Settings { return m.inForce }}
-		if row, found = r.APIKey(row.ID); found && !access.APIKeyEnded(moment, row) && !access.APIKeySuspended(r, row) {
+		if _, found = r.APIKey(row.ID); found && !access.APIKeyEnded(moment, row) && !access.APIKeySuspended(r, row) {
 			if end := access.APIKeyGraceEnd(moment, row); end != 0 { // the answer is remembered until the key expires
 				row.ExpiresAt = min(row.ExpiresAt, end)
 			}

@@ -107,7 +107,7 @@ func (m *memory) take(row any, deleted bool) (rebuild bool) {
 	case iam.User:
 		m.rights.userChanged(r, deleted)
 	case iam.APIKey:
-		if deleted || r.CenterRestored {
+		if deleted {
 			m.rights.people[slotOf(r.Owner)].Add(1)
 		}
 	case iam.Link:

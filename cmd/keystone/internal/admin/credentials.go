@@ -140,7 +140,7 @@ type keyDecision struct {
 func resumeKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will work again", "API keys resumed", "Resumed", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
 		Use: "resume [ID...]", Short: "Make suspended API keys and device passwords work again after a restore or a recovery",
-		Long: "When a cluster is restored from a backup or recovered, Keystone suspends API keys. This command makes suspended keys work again. " +
+		Long: "When a cluster is restored from a backup or recovered, Keystone suspends the API keys there and at its sites. This command makes suspended keys work again. " +
 			"It first lists the keys that you have chosen, and asks for confirmation. Review this list, because it can include keys that were revoked after the backup was made. Those keys would work again too.",
 		Example: "  keystone api-key resume 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d\n  keystone api-key resume --all --yes",
 	})

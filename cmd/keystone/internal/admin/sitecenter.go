@@ -221,6 +221,7 @@ disable or retire them again. Only then run this command for each of the remaini
 
 func (s siteCall) suggestAfterResuming(site string) {
 	s.suggest("A connected site fetches its update automatically. For an offline site, write the update to a file, and import that file at the site. To write the file, run:", "keystone site feed "+site)
+	s.say("\nThe update suspends API keys and device passwords at the site. Review them there with \"keystone api-key suspended\".")
 	s.suggest("A site blocks users to whom the restore gave back revoked access, and lists them in its next report. A connected site reports automatically. "+
 		"For an offline site, run \"keystone site report\" there, and import the report here. To see the blocked users, run:", "keystone site review")
 }

@@ -254,6 +254,9 @@ or meant for another cluster.`,
 			s.sayFeedEffects(ctx, status, renames)
 			s.suggestSecrets(status)
 		}
+		if keys, err := s.SuspendedAPIKeys(ctx); err == nil && len(keys.APIKeys) > 0 {
+			s.suggest(fmt.Sprintf("API keys and device passwords that are suspended after a restore: %d. To review them, run:", len(keys.APIKeys)), "keystone api-key suspended")
+		}
 		return nil
 	}))
 }

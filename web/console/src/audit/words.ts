@@ -205,6 +205,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"site.extension_code_created": "created a code that lets the remote site {} work offline for longer",
 	"site.feed_extended": "entered a code that lets this remote site work offline for longer",
 	"site.feed_applied": "applied a data update (feed) from the main cluster",
+	"site.keys_suspended": "suspended API keys and device passwords after a restore of the main cluster",
 	"site.feed_created": "downloaded a data update (feed) for the remote site {}",
 	"site.feed_imported": "imported a data update (feed) from the main cluster",
 	"site.feed_key_added": "created a new key for signing the data updates (feeds) that are sent to remote sites",
