@@ -111,6 +111,11 @@ func (a *API) justLoggedIn(x *engine.Exchange) error {
 
 // sendBackup sends a copy that the passphrase encrypts, or one in the clear for "".
 func (a *API) sendBackup(x *engine.Exchange, passphrase string) error {
+	ctx, cancel := context.WithTimeout(x.Context(), engine.RequestTimeout)
+	defer cancel()
+	if err := a.State.CatchUp(ctx); err != nil { // or a follower's copy could lack a change that was already confirmed
+		return err
+	}
 	archive, size, err := a.Backup(passphrase)
 	if err != nil {
 		return err
