@@ -166,6 +166,8 @@ func (c *Cluster) Agreed() error {
 		switch {
 		case err != nil:
 			return err
+		case n.Running().Cluster().Applied() < meta.Index: // requests are answered from memory, which follows the store
+			return fmt.Errorf("%s has stored entry %d, but does not show it yet", n.Name, meta.Index)
 		case i == 0:
 			first = meta
 		case meta.Index != first.Index:
