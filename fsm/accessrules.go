@@ -81,6 +81,7 @@ func withdrawApplications(tx *store.Tx, m Meta, old, u iam.User) {
 
 // closeApplications ends what a user has at applications that no longer admit them.
 func closeApplications(tx *store.Tx, m Meta, user iam.ID, closed []iam.Client) {
+	noteLostApplications(tx, m, user, closed...)
 	for _, c := range closed {
 		if m.later || c.AllowsGrant(iam.GrantTokenExchange) { // such tokens belong to the session of another client
 			revokeAccessTokens(tx, m, c)
@@ -156,10 +157,12 @@ func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 	} else {
 		change()
 	}
-	for _, c := range access.ClosedClients(&tx.Reader, before, holdings()) {
+	closed := access.ClosedClients(&tx.Reader, before, holdings())
+	for _, c := range closed {
 		revokeAccessTokens(tx, m, c)
 		beginReview(tx, m, c)
 	}
+	beginPeopleReview(tx, m, closed...)
 	return nil
 }
 

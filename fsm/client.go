@@ -161,6 +161,7 @@ func replaceClient(tx *store.Tx, m Meta, old iam.Client, n *iam.Client) (revoked
 		endSessionsOfClient(tx, m, n.ClientID)
 	} else if iam.AdmitsFewer(&old, n) {
 		beginReview(tx, m, *n)
+		beginPeopleReview(tx, m, *n)
 	}
 	keepChangedAccess(tx, m, accessOfClient(old), accessOfClient(*n))
 	return revoked

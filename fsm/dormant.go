@@ -32,7 +32,10 @@ func (f feeding) removeFedUser(u iam.User) error {
 			d.PasswordMaker = made.Maker
 		}
 	}
-	f.keepKeysDormant(u, &d)
+	if m.Has(ruleFormerHoldingsAreMarked) && HasSecondFactor(&tx.Reader, u.ID) {
+		d.Holdings = slices.Concat(u.Roles, u.Groups, tx.RuleMarks(u.ID).FormerHoldings)
+	}
+	f.keepKeysDormant(u, center, &d)
 	if err := removeUser(tx, m, u); err != nil {
 		return err
 	}
@@ -62,6 +65,7 @@ func (f feeding) welcomeBack(u *iam.User, is iam.FedRow) {
 	if d.ExpiresAt <= m.At {
 		return
 	}
+	d.Row = f.withoutUndoneActs(d.Row, is)
 	var returned []string
 	if d.LockedUntil != 0 {
 		u.LockedUntil, returned = d.LockedUntil, append(returned, "+lock")
@@ -82,7 +86,8 @@ func (f feeding) welcomeBack(u *iam.User, is iam.FedRow) {
 		}
 		returned = append(returned, "+factors")
 	}
-	u.AwaitsFactor = d.AwaitsFactor || (hadFactor && len(is.Passkeys) == 0 && f.lacksFactorForSite(*u))
+	u.AwaitsFactor = d.AwaitsFactor || (hadFactor && len(is.Passkeys) == 0 && f.lacksFactorForSite(*u, d.Holdings))
+	addFormerHoldings(tx, m, u.ID, iam.Without(d.Holdings, slices.Concat(u.Roles, u.Groups)))
 	if len(d.SSHKeys) > 0 && !siteSSHKeysEnded(d.Row, is) {
 		for _, k := range d.SSHKeys {
 			tx.PutSSHKey(k)
@@ -101,7 +106,7 @@ func (f feeding) keepClientDormant(c iam.Client) {
 	d := iam.DormantAccount{Row: iam.FedRow{Kind: iam.FedKindClient, ID: c.ID}, LockedDown: c.SiteLock != 0, Index: f.m.Index, ExpiresAt: f.m.At.Add(iam.DormantTime)}
 	was, _ := f.tx.FedRow(iam.FedKindClient, c.ID)
 	d.Row.Secrets = was.Secrets
-	f.keepClientKeysDormant(c, was, &d)
+	f.keepClientKeysDormant(c, center, was, &d)
 	if isSecretDigest(c.SecretDigest) {
 		d.SecretDigest, d.SealedSecret = c.SecretDigest, c.SealedSecret
 	}
@@ -111,7 +116,7 @@ func (f feeding) keepClientDormant(c iam.Client) {
 }
 
 // welcomeClientBack is welcomeBack for a client. After a restore of the center it needs a new secret, like every client that returns then.
-func (f feeding) welcomeClientBack(c *iam.Client, is iam.FedRow) {
+func (f feeding) welcomeClientBack(c *iam.Client, is iam.FedRow, lapses iam.ClientLapses) {
 	d, dormant := f.tx.DormantAccount(c.ID)
 	if !dormant {
 		return
@@ -124,6 +129,7 @@ func (f feeding) welcomeClientBack(c *iam.Client, is iam.FedRow) {
 	}
 	f.endLockedDownSecrets(c, d.Row, is)
 	f.returnClientKeys(*c, d, is)
+	f.followClientLapses(*c, lapses)
 }
 
 // endLockedDownSecrets ends the secrets that the site gave a client, if the center has locked the client down between two feeds.

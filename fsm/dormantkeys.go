@@ -13,10 +13,11 @@ import (
 // when the row returns: they work again unless the center has decided something meanwhile that ends them.
 
 // keepKeysDormant copies the keys of a person who is about to be removed.
-func (f feeding) keepKeysDormant(u iam.User, d *iam.DormantAccount) {
+func (f feeding) keepKeysDormant(u iam.User, center iam.Center, d *iam.DormantAccount) {
 	if !f.m.Has(ruleKeysOutlastDoubt) {
 		return
 	}
+	d.LastFeed = center.Applied.PlaceInHistory()
 	for _, k := range f.tx.APIKeysOf(u.ID) {
 		judged := k
 		if _, exists := f.tx.ClientByClientID(k.ClientID); !exists { // the client may return too
@@ -31,16 +32,18 @@ func (f feeding) keepKeysDormant(u iam.User, d *iam.DormantAccount) {
 }
 
 // keysEndedBetween tells whether the center has done something to a person between two feeds that may have ended their keys.
-func keysEndedBetween(was, is iam.FedRow) bool {
-	signedOut := was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt
-	lostFactor := was.Factors != is.Factors || was.Ends.Passkeys != is.Ends.Passkeys || was.Ends.RecoveryCodes != is.Ends.RecoveryCodes
-	return signedOut || lostFactor || was.Losses.Decided != is.Losses.Decided
+func (f feeding) keysEndedBetween(was, is iam.FedRow) bool {
+	acted := func(was, is uint64) bool { return was != is && !f.noActSince(was, is) }
+	signedOut := f.restoredAt != 0 || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt
+	onlyRestored := f.signingOut(was, is).suspendsKeys
+	lostFactor := was.Factors != is.Factors || acted(was.Ends.Passkeys, is.Ends.Passkeys) || acted(was.Ends.RecoveryCodes, is.Ends.RecoveryCodes)
+	return (signedOut && !onlyRestored) || lostFactor || was.Losses.Decided != is.Losses.Decided
 }
 
 // returnKeys gives a person their dormant keys, and tells whether there were any to give.
 func (f feeding) returnKeys(u iam.User, d iam.DormantAccount, is iam.FedRow) (returned bool) {
 	tx := f.tx
-	if f.restoredAt != 0 || keysEndedBetween(d.Row, is) || access.StatusOfAccount(u, f.m.At) != access.Admitted {
+	if f.keysEndedBetween(d.Row, is) || access.StatusOfAccount(u, f.m.At) != access.Admitted {
 		return false
 	}
 	for _, k := range d.Keys {
@@ -84,26 +87,33 @@ func hasRoomForDormantKeys(tx *store.Tx, m Meta, owner iam.ID) bool {
 }
 
 // keepClientKeysDormant notes which keys were valid for a client that is about to be removed. The keys stay stored, and count as ended.
-func (f feeding) keepClientKeysDormant(c iam.Client, was iam.FedRow, d *iam.DormantAccount) {
+func (f feeding) keepClientKeysDormant(c iam.Client, center iam.Center, was iam.FedRow, d *iam.DormantAccount) {
 	_, someHaveLapsed := f.tx.Review(c.ID)
 	if !f.m.Has(ruleKeysOutlastDoubt) || someHaveLapsed {
 		return
 	}
 	marks := f.tx.RuleMarks(c.ID)
 	d.KeysFrom = max(access.KeysValidFrom(&f.tx.Reader, &c), marks.KeyBound, marks.CertBound)
+	d.FactorRequired = marks.FactorRequired
 	d.Row.Digest = was.Digest
+	d.Row.Sessions = was.Sessions
+	d.Row.Tokens = was.Tokens
+	d.LastFeed = center.Applied.PlaceInHistory()
 }
 
-// returnClientKeys makes people's keys for a client valid again, if the center sends the client exactly as it was.
+// returnClientKeys makes people's keys for a client valid again, if the center sends the client exactly as it was. A restore changes
+// every row, so it is then enough that the center has revoked nothing. The keys return suspended in that case.
 func (f feeding) returnClientKeys(c iam.Client, d iam.DormantAccount, is iam.FedRow) {
 	unchanged := len(is.Digest) > 0 && slices.Equal(d.Row.Digest, is.Digest) && f.restoredAt == 0
+	onlyRestored := d.KeysFrom != 0 && f.noActSince(d.Row.Sessions.Index, is.Sessions.Index) && f.noActSince(d.Row.Tokens.Index, is.Tokens.Index)
 	revoked, _ := f.tx.Revocation(iam.RevokedClient, c.ClientID)
 	hadNamesake := revoked.Index > d.Index // keys name their client only by its client_id
-	if !unchanged || hadNamesake || !d.KeepsKeysAt(f.tx.TrustedTime()) {
+	if (!unchanged && !onlyRestored) || hadNamesake || !d.KeepsKeysAt(f.tx.TrustedTime()) {
 		return
 	}
 	marks := f.tx.RuleMarks(c.ID)
 	marks.APIKeys = d.KeysFrom
+	marks.FactorRequired = d.FactorRequired
 	marks.Returned = f.m.Index
 	f.tx.PutRuleMarks(marks)
 }

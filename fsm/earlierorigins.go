@@ -20,6 +20,14 @@ type AdoptAuditedOrigins struct {
 	RevivedSecret []AuditedRow `cbor:"2,keyasint,omitempty"`
 	// Done says that the audit log need not be read again.
 	Done bool `cbor:"3,keyasint,omitempty"`
+	// FormerHoldings are added to those in iam.RuleMarks.
+	FormerHoldings []FormerHolding `cbor:"4,keyasint,omitempty"`
+}
+
+// FormerHolding is a role or group that was taken from a user, a group or a client's access rules.
+type FormerHolding struct {
+	Subject iam.ID `cbor:"1,keyasint"`
+	Lost    iam.ID `cbor:"2,keyasint"`
 }
 
 // AuditedRow is a user or a client, with the time of the audit entry about it.
@@ -39,7 +47,7 @@ func (*AdoptAuditedOrigins) event() Event { return Event{} }
 
 // Validate implements Command.
 func (c *AdoptAuditedOrigins) Validate() error {
-	if max(len(c.LostProvider), len(c.RevivedSecret)) > MaxAuditedOrigins {
+	if max(len(c.LostProvider), len(c.RevivedSecret), len(c.FormerHoldings)) > MaxAuditedOrigins {
 		return iam.Errorf(iam.InternalError, "At most %d users and clients can be updated from the audit log at a time.", MaxAuditedOrigins)
 	}
 	return nil
@@ -55,6 +63,9 @@ func (c *AdoptAuditedOrigins) apply(tx *store.Tx, m Meta) (any, error) {
 		if client, exists := tx.Client(row.ID); exists {
 			settleRevivedSecret(tx, m, client, row.At)
 		}
+	}
+	for _, row := range c.FormerHoldings {
+		addFormerHoldings(tx, m, row.Subject, []iam.ID{row.Lost})
 	}
 	if c.Done {
 		marks := tx.RuleMarks(iam.ID{})

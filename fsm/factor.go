@@ -120,6 +120,8 @@ type RemoveFactor struct {
 	ID   iam.ID `cbor:"2,keyasint"`
 	// Caller is the session or browser session that asks. It goes on, while all others that were opened with the factor end.
 	Caller iam.ID `cbor:"3,keyasint,omitzero"`
+	// NeedsSetupCode says that the password alone must not replace the factor, if it is the last one.
+	NeedsSetupCode bool `cbor:"1190,keyasint,omitempty"`
 }
 
 // Kind implements Command.
@@ -128,7 +130,9 @@ func (*RemoveFactor) Kind() Kind { return kindRemoveFactor }
 // Revokes implements Command.
 func (*RemoveFactor) Revokes() bool { return true }
 
-func (c *RemoveFactor) needsVersion() uint64 { return withField(!c.Caller.IsZero(), 4) }
+func (c *RemoveFactor) needsVersion() uint64 {
+	return max(withField(!c.Caller.IsZero(), 4), withField(c.NeedsSetupCode, 7))
+}
 
 func (c *RemoveFactor) event() Event { return Event{"factor.removed", c.User.String()} }
 
@@ -148,6 +152,9 @@ func (c *RemoveFactor) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	if m.Version >= 4 && isOnlyWayIn(tx, f) {
 		return nil, iam.Errorf(iam.Conflict, "This passkey is the only way to sign in to the account: add another passkey before you remove it.")
+	}
+	if c.NeedsSetupCode && isLastFactor(tx, f) {
+		setAwaitsFactor(tx, m, c.User, true)
 	}
 	withdrawFactor(tx, m, f, c.Caller)
 	return nil, nil

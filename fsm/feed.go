@@ -113,6 +113,7 @@ func (c *StageFeed) needsVersion() uint64 {
 		if change.User != nil && (change.User.Suspended || change.User.Losses != iam.MembershipLosses{}) {
 			needed = max(needed, iam.SuspensionsSince)
 		}
+		needed = max(needed, withField(change.HasLapses(), iam.SuspensionsSince))
 	}
 	return needed
 }
@@ -186,7 +187,7 @@ func (c *BeginFeed) needsVersion() uint64 {
 	return max(
 		withField(!sameRow(c.Head, c.Head.InFormat1()), 5),
 		withField(c.Head.Posix != (iam.PosixRange{}), 6),
-		withField(c.Head.KeysFrom != 0, iam.SuspensionsSince),
+		withField(c.Head.KeysFrom != 0 || c.Head.PersonalKeysLapsed != 0, iam.SuspensionsSince),
 	)
 }
 
@@ -247,6 +248,8 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	c.takeSettings(tx, m, settings, center)
 	center.Intake = iam.FeedIntake{Upload: c.Upload, Parts: c.Parts, Applying: true, SharedHistory: c.Head.SharedHistory(center.Begun)}
+	suspendKeysAfterRestore(tx, m, center.Intake)
+	followPersonalKeysLapse(tx, m, center.Begun, c.Head)
 	if restore, lost := c.Head.LostAfter(center.Begun.Mark); lost {
 		center.Intake.RestoredAt = restore.At
 	}
@@ -322,7 +325,8 @@ func (*AdvanceFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	if in.Part < in.Parts {
 		term, _ := tx.FeedTerm()
 		f := feeding{tx: tx, m: m, restoredAt: in.RestoredAt, sharedHistory: in.SharedHistory, sharesPasskeys: term.SharesPasskeys, begun: tx.Changed()}
-		f.suspendKeysAfterRestore()
+		f.knownUntil = center.Begun.KnownUntil(center.Applied)
+		suspendKeysAfterRestore(tx, m, *in)
 		part, _ := tx.FeedPart(in.Part)
 		for ; in.Done < len(part.Changes) && f.hasRoomFor(part.Changes[in.Done]); in.Done++ {
 			f.applyChange(part.Changes[in.Done])

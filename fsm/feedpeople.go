@@ -41,12 +41,13 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	}
 	u := f.userOf(memo.ID, row, old, !exists || was.PasswordChangedAt != row.PasswordChangedAt)
 	f.freeNames(u)
+	sinceLastSeen := f.sinceLastFeedOf(u.ID)
 	if exists {
 		hadFactor := HasSecondFactor(&tx.Reader, u.ID)
 		f.withdrawFromUser(old, u, was, *memo)
-		u.AwaitsFactor = u.AwaitsFactor || (hadFactor && f.lacksFactorForSite(u))
+		u.AwaitsFactor = u.AwaitsFactor || (hadFactor && f.lacksFactorForSite(u, slices.Concat(old.Roles, old.Groups)))
 	} else {
-		f.welcomeBack(&u, *memo)
+		sinceLastSeen.welcomeBack(&u, *memo)
 	}
 	f.followSuspension(&u, row)
 	tx.PutUser(u)
@@ -57,6 +58,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 		f.followLosses(old, u, was.Losses, row.Losses)
 		grantedToUser(tx, m, old, u)
 	}
+	sinceLastSeen.followPersonLapses(old, u, row.Lapses)
 	if row.Reviewed {
 		f.liftReview(u)
 	} else if !u.Blocked && f.revives(old, u, was, *memo) {
@@ -67,14 +69,16 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 }
 
 // lacksFactorForSite tells whether a person has no second factor, and only the site's settings, roles or applications require one.
-func (f feeding) lacksFactorForSite(u iam.User) bool {
+// alsoHeld are earlier roles and groups of the person that their marks don't have.
+func (f feeding) lacksFactorForSite(u iam.User, alsoHeld []iam.ID) bool {
 	r := &f.tx.Reader
 	if !f.m.Has(ruleRecoveryEndsCredentials) || u.FedFactor || HasSecondFactor(r, u.ID) {
 		return false
 	}
 	const most = 1000 // bounds the command. One of the clients that are not read may require a factor
 	clients := r.Clients(iam.ID{}, most+1)
-	return len(clients) > most || access.StandingOf(momentOf(f.tx, f.m), u).NeedsSecondFactor(clients)
+	neededBefore := f.m.Has(ruleFormerHoldingsAreMarked) && access.FormerAccessOf(r, u, alsoHeld...).NeedsSecondFactor(clients)
+	return len(clients) > most || neededBefore || access.StandingOf(momentOf(f.tx, f.m), u).NeedsSecondFactor(clients)
 }
 
 // userOf returns the account that a row describes. A site password stays until the password changes at the center.

@@ -14,6 +14,7 @@ type feeding struct {
 	m              Meta
 	restoredAt     iam.Time // see iam.FeedIntake
 	sharedHistory  uint64   // see iam.FeedIntake
+	knownUntil     uint64   // see iam.FeedHead.KnownUntil
 	sharesPasskeys bool
 	begun          int // how many rows the transaction had changed before this step
 }
@@ -298,7 +299,7 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 		c.SecretDigest = iam.NoSecret
 	}
 	if !exists {
-		f.welcomeClientBack(&c, *memo)
+		f.sinceLastFeedOf(c.ID).welcomeClientBack(&c, *memo, row.Lapses)
 		c.Generation, c.SessionsFrom = m.Index, m.Index
 		tx.PutClient(c)
 		f.audit("client.created", c.ClientID)
@@ -312,6 +313,7 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	} else if was.Tokens != row.Tokens {
 		revokeAccessTokens(tx, m, c)
 	}
+	f.followClientLapses(c, row.Lapses)
 }
 
 // freeClientID moves another client out of the way. Its tokens end, because they carry the name.

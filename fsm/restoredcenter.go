@@ -3,19 +3,34 @@ package fsm
 import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // A restored center signs everybody out at its sites, because it may have lost revocations that never reached them. That is only a
 // doubt, so a site suspends its API keys and device passwords, as the center does with its own. ResumeAPIKeys settles them.
 
 // suspendKeysAfterRestore is part of each step of a feed; see access.APIKeySuspended.
-func (f feeding) suspendKeysAfterRestore() {
-	if f.sharedHistory == 0 {
+func suspendKeysAfterRestore(tx *store.Tx, m Meta, in iam.FeedIntake) {
+	if in.SharedHistory == 0 {
 		return
 	}
-	marks := f.tx.RuleMarks(iam.ID{})
-	marks.CenterRestored = f.m.Index
-	f.tx.PutRuleMarks(marks)
+	marks := tx.RuleMarks(iam.ID{})
+	marks.CenterRestored = m.Index
+	tx.PutRuleMarks(marks)
+}
+
+// sinceLastFeedOf returns a feeding that compares this feed with the last one that had a dormant row, instead of the previous one.
+func (f feeding) sinceLastFeedOf(id iam.ID) feeding {
+	d, _ := f.tx.DormantAccount(id)
+	if d.LastFeed == nil {
+		return f
+	}
+	center, _ := f.tx.Center()
+	f.knownUntil = center.Begun.KnownUntil(d.LastFeed.AsHead())
+	if suspended := f.tx.RuleMarks(iam.ID{}).CenterRestored >= d.Index; suspended {
+		f.sharedHistory = center.Begun.SharedHistory(d.LastFeed.AsHead())
+	}
+	return f
 }
 
 // noActSince compares two log indexes of the center's last act of one kind. It is true if a restore has kept or rewound the index.

@@ -127,11 +127,12 @@ func (s *reviewStep) advance(review iam.Review) (_ iam.Review, more bool) {
 		review.After = id
 		s.looked++
 	}
-	if review.Again == 0 {
+	if review.Again != 0 {
+		review = iam.Review{Client: review.Client, From: review.Again, ForSites: review.ForSites}
+	} else if review.ForSites = s.reviewPeople(review.ForSites, client); review.ForSites.From == 0 {
 		s.tx.DeleteReview(review.Client)
 		return review, false
 	}
-	review = iam.Review{Client: review.Client, From: review.Again}
 	s.tx.PutReview(review)
 	return review, true
 }

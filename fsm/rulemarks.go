@@ -169,6 +169,7 @@ func (k *marking) markGroup(id iam.ID) {
 	old, _ := k.before.Group(id)
 	g, _ := k.tx.Group(id)
 	k.markHoldings(id, slices.Concat(old.Roles, old.Parents), slices.Concat(g.Roles, g.Parents))
+	addFormerHoldings(k.tx, k.m, id, slices.Concat(iam.Without(old.Roles, g.Roles), iam.Without(old.Parents, g.Parents)))
 	if (lacks(g.Roles, old.Roles) || lacks(g.Parents, old.Parents)) && k.stopsManagingUsers(iam.User{Active: true, Groups: []iam.ID{id}}) {
 		k.markLinkMakers(nil, access.GroupsWithin(k.before, []iam.ID{id}))
 	}
@@ -234,7 +235,7 @@ func (k *marking) markUser(id iam.ID) {
 		k.tx.DeleteRuleMarks(id) // the mark about setup links is written again below, in case an import brings the id back
 	} else {
 		k.markHoldings(id, slices.Concat(old.Roles, old.Groups), slices.Concat(u.Roles, u.Groups))
-		k.markFormerHoldings(old, u)
+		k.markFormerHoldingsOfUser(old, u)
 	}
 	if exists && old.FedFactor != u.FedFactor {
 		settings, _ := k.tx.Settings()
@@ -251,21 +252,6 @@ func (k *marking) markUser(id iam.ID) {
 	if mayDiffer && k.managesUsers(k.before, old) != k.managesUsers(&k.tx.Reader, u) {
 		k.edit(id, func(marks *iam.RuleMarks) { marks.SetupLinks = k.m.Index })
 	}
-}
-
-// maxFormerHoldings bounds iam.RuleMarks.FormerHoldings.
-const maxFormerHoldings = 64
-
-// markFormerHoldings remembers lost roles and groups for access.ResetNeedsSetupCode.
-func (k *marking) markFormerHoldings(old, u iam.User) {
-	lost := slices.Concat(iam.Without(old.Roles, u.Roles), iam.Without(old.Groups, u.Groups))
-	if len(lost) == 0 || !k.m.Has(ruleFormerHoldingsAreMarked) || !access.HasFactorToReset(k.before, old) {
-		return
-	}
-	k.edit(u.ID, func(marks *iam.RuleMarks) {
-		all := slices.Concat(lost, iam.Without(marks.FormerHoldings, lost))
-		marks.FormerHoldings = all[:min(len(all), maxFormerHoldings)]
-	})
 }
 
 // managesUsers tells whether somebody can create setup links for anybody at all.
@@ -304,7 +290,9 @@ func (k *marking) markClient(id iam.ID) {
 		scopes := r.ScopeNames(c.Scopes)
 		return c.Active && (iam.Grants(scopes, iam.ScopeAdminUsers) || iam.Grants(scopes, iam.ScopeSupportUsers))
 	}
+	k.markFormerHoldingsOfClient(old, c)
 	k.edit(id, func(marks *iam.RuleMarks) {
+		k.set(&marks.FactorRequired, c.SecondFactor && !old.SecondFactor && k.m.Has(ruleLapsesReachSites))
 		k.set(&marks.KeyBound, old.BoundTokens != c.BoundTokens)
 		k.set(&marks.CertBound, old.CertBound != c.CertBound)
 		k.set(&marks.APIKeys, (old.SAML == nil) != (c.SAML == nil) || old.TakesDevicePasswords() != c.TakesDevicePasswords())

@@ -48,7 +48,10 @@ const ruleKeysOutlastDoubt versionRule = 7
 // Applications get logout tokens for swept sessions too, and after their own deletion.
 const ruleLossesAreAnnounced versionRule = 7
 
-// ruleFormerHoldingsAreMarked: the roles and groups that somebody with a second factor loses are remembered for a later reset.
+// ruleLapsesReachSites: access that a center takes away and gives back between two feeds ends sessions and keys at its sites too.
+const ruleLapsesReachSites versionRule = 7
+
+// ruleFormerHoldingsAreMarked: lost roles and groups are remembered for a later reset of second factors.
 const ruleFormerHoldingsAreMarked versionRule = 7
 
 // ruleStolenPasswordIsRemembered: off-boarding a locked-down account keeps its last password in the history.

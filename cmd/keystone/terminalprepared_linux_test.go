@@ -210,6 +210,29 @@ func issueSSHCertificate(t *testing.T, n *testcluster.Node, user string) string 
 	return strconv.FormatUint(issued.Serial, 10)
 }
 
+func TestRemovingAFormerMembersLastFactor(t *testing.T) {
+	c := testcluster.Start(t, 1)
+	t.Setenv("KEYSTONE_DATA", c.Nodes[0].Dir)
+	variables := map[string]string{}
+	for _, name := range []string{"ada", "grace"} {
+		c.CreateUser(name, "user")
+		variables[name] = addAuthenticatorApp(t, c.Nodes[0], name)
+	}
+	for _, row := range []terminalChange{
+		{"role create guarded --second-factor", ""},
+		{"group create Network --role guarded", ""},
+		{"group add Network ada", ""},
+		{"group remove Network ada", ""},
+		{"user remove-factor grace --id $grace", `Removed the second factor [^\n]*\n\z`},
+		{"user remove-factor ada --id $ada", `Removed the second factor [^\n]*\nThis person needs a setup code`},
+		{"user setup-code ada", ""},
+	} {
+		if err := row.run(t, variables); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 // addAuthenticatorApp gives a user a second factor, and returns its ID.
 func addAuthenticatorApp(t *testing.T, n *testcluster.Node, user string) string {
 	t.Helper()

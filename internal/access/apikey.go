@@ -67,7 +67,7 @@ func KeyOfUserEnded(m Moment, k iam.APIKey, u iam.User) bool {
 		return true
 	}
 	if k.InDoubtSince != 0 {
-		return m.Now.Sub(k.InDoubtSince) > iam.SuspensionTime
+		return m.Now.Sub(k.InDoubtSince) > iam.SuspensionTime || clientRequiredFactor(m.State, client, strength, k.Index)
 	}
 	return Lapsed(m.State, u, client, strength, max(k.Index, k.DoubtEnded))
 }

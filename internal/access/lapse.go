@@ -7,11 +7,14 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Lapsed tells whether the client has failed to admit the user at any moment after the log entry at since. It knows that only while the
-// client has an iam.Review, which ends all sessions of which it is true.
+// Lapsed tells whether the client has failed to admit the user at any moment after the log entry at since. It knows past roles
+// and groups only while the client has an iam.Review, which ends all sessions of which it is true.
 func Lapsed(r *store.Reader, u iam.User, client *iam.Client, s Strength, since uint64) bool {
 	if since >= client.Generation { // nothing was taken away since
 		return false
+	}
+	if clientRequiredFactor(r, client, s, since) {
+		return true
 	}
 	review, pending := r.Review(client.ID)
 	if !pending {
@@ -19,12 +22,33 @@ func Lapsed(r *store.Reader, u iam.User, client *iam.Client, s Strength, since u
 	}
 	for index := max(since, review.From); index != noChange; {
 		then := pastState{state: r, index: index, next: noChange}
-		if !then.admits(u, client.ID, client.AccessRules, s) {
+		if !then.admits(u, client, s) {
 			return true
 		}
 		index = then.next
 	}
 	return false
+}
+
+// clientRequiredFactor tells whether a client has begun to refuse sign-ins of that strength after the log entry at since.
+func clientRequiredFactor(r *store.Reader, client *iam.Client, s Strength, since uint64) bool {
+	return !s.multiFactor() && since < client.Generation && since < r.RuleMarks(client.ID).FactorRequired
+}
+
+// LostByRules returns the last log entry, not before from, at which a change of a group or of the client took the client from a user.
+// It is 0 if there is none. Like Lapsed, it needs a pending iam.Review.
+func LostByRules(r *store.Reader, u iam.User, client *iam.Client, from uint64) (lost uint64) {
+	for index := from; index != noChange; {
+		before := pastState{state: r, index: index - 1, next: noChange}
+		after := pastState{state: r, index: index, next: noChange}
+		was := before.user(u)
+		isExcluded := !after.opens(after.user(u), client)
+		if isExcluded && before.opens(was, client) && !after.opens(was, client) {
+			lost = index
+		}
+		index = after.next
+	}
+	return lost
 }
 
 const noChange = math.MaxUint64
@@ -51,19 +75,27 @@ func (p *pastState) group(id iam.ID) (iam.Group, bool) {
 	return p.state.Group(id)
 }
 
-// admits is AdmitToClient as it would have decided then. The user and the rules are those of today.
-func (p *pastState) admits(u iam.User, client iam.ID, rules iam.AccessRules, s Strength) bool {
-	if was, changed := p.row(iam.PastClient, client); changed {
-		rules = iam.AccessRules{AllowedRoles: was.Roles, AllowedGroups: was.Groups, SecondFactor: was.SecondFactor}
-	}
-	if rules.SecondFactor && !s.multiFactor() {
-		return false
-	}
-	if !rules.Restricted() {
-		return true
-	}
+func (p *pastState) user(u iam.User) iam.User {
 	if was, changed := p.row(iam.PastUser, u.ID); changed {
 		u.Roles, u.Groups = was.Roles, was.Groups
 	}
-	return holdingsOf(heldIDs(u.Roles, memberships(p.group, u.Groups, nil))).Opens(&iam.Client{AccessRules: rules})
+	return u
+}
+
+func (p *pastState) rules(client *iam.Client) iam.AccessRules {
+	if was, changed := p.row(iam.PastClient, client.ID); changed {
+		return iam.AccessRules{AllowedRoles: was.Roles, AllowedGroups: was.Groups, SecondFactor: was.SecondFactor}
+	}
+	return client.AccessRules
+}
+
+// opens tells whether the roles and groups in u were enough to use the client then.
+func (p *pastState) opens(u iam.User, client *iam.Client) bool {
+	rules := p.rules(client)
+	return !rules.Restricted() || holdingsOf(heldIDs(u.Roles, memberships(p.group, u.Groups, nil))).Opens(&iam.Client{AccessRules: rules})
+}
+
+// admits is AdmitToClient as it would have decided then. The user and the client are those of today.
+func (p *pastState) admits(u iam.User, client *iam.Client, s Strength) bool {
+	return (s.multiFactor() || !p.rules(client).SecondFactor) && p.opens(p.user(u), client)
 }

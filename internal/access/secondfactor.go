@@ -49,26 +49,10 @@ func HasFactorToReset(r *store.Reader, u iam.User) bool {
 	return u.AwaitsFactor || HasSecondFactor(r, u.ID) || hasOneAtSite
 }
 
-// withFormerHoldings returns a user with the roles and groups that they have lost, as far as these still exist.
-func withFormerHoldings(r *store.Reader, u iam.User) iam.User {
-	for _, id := range r.RuleMarks(u.ID).FormerHoldings {
-		if _, isRole := r.Role(id); isRole {
-			u.Roles = iam.SortedIDs(append(slices.Clone(u.Roles), id))
-		}
-		if _, isGroup := r.Group(id); isGroup {
-			u.Groups = iam.SortedIDs(append(slices.Clone(u.Groups), id))
-		}
-	}
-	return u
-}
-
-// ResetNeedsSetupCode tells whether the password alone must not replace the user's second factors. Former roles and groups count
-// too, because they may be given back.
+// ResetNeedsSetupCode tells whether the password alone must not replace the user's second factors. Former access counts too, because
+// it may be given back. It may read all clients, so commands must not call it.
 func ResetNeedsSetupCode(r *store.Reader, u iam.User) bool {
-	if HasFactorToReset(r, u) {
-		u = withFormerHoldings(r, u)
-	}
-	return ReliesOnSecondFactor(r, u)
+	return ReliesOnSecondFactor(r, u) || (HasFactorToReset(r, u) && anyPageOfClients(r, FormerAccessOf(r, u).NeedsSecondFactor))
 }
 
 // ReliesOnSecondFactor tells whether the account requires a second factor, or the user has one and an application of theirs requires it.
@@ -77,14 +61,16 @@ func ReliesOnSecondFactor(r *store.Reader, u iam.User) bool {
 	hadFactor := HasFactorToReset(r, u)
 	u.AwaitsFactor = false
 	standing := StandingOf(Moment{State: r, Now: r.Now(), Version: Latest}, u)
-	if standing.NeedsSecondFactor(nil) {
-		return true
-	}
+	return standing.NeedsSecondFactor(nil) || (hadFactor && anyPageOfClients(r, standing.NeedsSecondFactor))
+}
+
+// anyPageOfClients calls matches at least once, even without clients.
+func anyPageOfClients(r *store.Reader, matches func([]iam.Client) bool) bool {
 	const pageSize = 500
-	for page := r.Clients(iam.ID{}, pageSize); hadFactor && len(page) > 0; page = r.Clients(page[len(page)-1].ID, pageSize) {
-		if standing.NeedsSecondFactor(page) {
-			return true
+	for page := r.Clients(iam.ID{}, pageSize); !matches(page); page = r.Clients(page[pageSize-1].ID, pageSize) {
+		if len(page) < pageSize {
+			return false
 		}
 	}
-	return false
+	return true
 }

@@ -32,6 +32,11 @@ func (h *FactorHistory) Of(id iam.ID) iam.FactorMarks {
 	return marks
 }
 
+// OfUser returns the marks that apply to a user, including those of the settings.
+func (h *FactorHistory) OfUser(u iam.User) iam.FactorMarks {
+	return h.Of(iam.ID{}).Max(h.ofHolder(u.ID, u.Roles, u.Groups))
+}
+
 func (h *FactorHistory) ofHolder(id iam.ID, roles, groups []iam.ID) iam.FactorMarks {
 	own := h.state.RuleMarks(id)
 	marks := own.FactorMarks

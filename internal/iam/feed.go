@@ -55,6 +55,8 @@ type FeedHead struct {
 
 	// KeysFrom is the center's Epoch.APIKeysFrom, or at least 1, if a restore or a recovery began its epoch. Otherwise it is 0.
 	KeysFrom uint64 `cbor:"1190,keyasint,omitempty"`
+	// PersonalKeysLapsed is the RuleMarks.APIKeys of the center's settings, unless the site has a value of its own for that setting.
+	PersonalKeysLapsed uint64 `cbor:"1191,keyasint,omitempty"`
 }
 
 // SharedHistory returns the log index below which an earlier feed had the same history as this one, if only restores have begun
@@ -66,7 +68,8 @@ func (h FeedHead) SharedHistory(earlier FeedHead) uint64 {
 	}
 	shared := earlier.Mark.Index + 1
 	for _, r := range slices.Concat(h.Restores, earlier.Restores) { // a restore can also undo another restore
-		if !h.hasRestore(r) || !earlier.hasRestore(r) {
+		forgotten := len(h.Restores) >= MaxRestores && r.Epoch < h.Restores[0].Epoch
+		if !forgotten && (!h.hasRestore(r) || !earlier.hasRestore(r)) {
 			shared = min(shared, r.Index)
 		}
 	}
@@ -147,6 +150,8 @@ type FedClient struct {
 	Sessions FeedMark `cbor:"4,keyasint,omitzero"`
 	// Secrets is that of the Withdrawal. When it grows, the site ends the secrets that it gave the client.
 	Secrets uint64 `cbor:"430,keyasint,omitempty"`
+
+	Lapses ClientLapses `cbor:"1191,keyasint,omitzero"`
 }
 
 // FedUser is a person in a feed. It has nothing that a sign-in changes.
@@ -193,6 +198,7 @@ type FedUser struct {
 	Suspended bool `cbor:"1180,keyasint,omitempty"`
 
 	Losses MembershipLosses `cbor:"1190,keyasint,omitzero"` // as in the Withdrawal
+	Lapses PersonLapses     `cbor:"1191,keyasint,omitzero"`
 }
 
 // FedMembership is a role or group that somebody has for a limited time.

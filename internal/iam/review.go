@@ -11,6 +11,15 @@ type Review struct {
 	// SignsOutAll says that the client is first told to sign out each user after AfterUser, because a restore has lost sessions.
 	SignsOutAll bool `cbor:"910,keyasint,omitempty"`
 	AfterUser   ID   `cbor:"911,keyasint,omitzero"`
+
+	// ForSites is the last part of the review at a center, which doesn't know who has sessions and keys at its sites.
+	ForSites PeopleReview `cbor:"1190,keyasint,omitzero"`
+}
+
+// PeopleReview looks for the users who have lost an application; see RuleMarks.LostApplications. The zero PeopleReview is none.
+type PeopleReview struct {
+	From  uint64 `cbor:"1,keyasint"`          // the first log entry that took access away
+	After ID     `cbor:"2,keyasint,omitzero"` // the last user that was looked at
 }
 
 // PastKind is the kind of row that a PastAccess is about.

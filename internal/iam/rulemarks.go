@@ -22,8 +22,13 @@ type RuleMarks struct {
 	LostProvider bool `cbor:"1180,keyasint,omitempty"`
 	// LostPasskey says that a user without a password has lost a passkey, which explains how they could sign in without a provider.
 	LostPasskey bool `cbor:"1190,keyasint,omitempty"`
-	// FormerHoldings are the last roles and groups that a user lost while they had a second factor, newest first.
+	// FormerHoldings are the last roles and groups that were taken from a user with a second factor, from a group, or from the access
+	// rules of a client that asks for a second factor. The newest is first. The zero ID says that the client was open to everybody.
 	FormerHoldings []ID `cbor:"1192,keyasint,omitempty"`
+	// LostApplications are those that a decision has taken from a user. Only a center records them, for its sites.
+	LostApplications []LostApplication `cbor:"1196,keyasint,omitempty"`
+	// FactorRequired is when a client last began to require a second factor.
+	FactorRequired uint64 `cbor:"1197,keyasint,omitempty"`
 	// SecretRevived says that a client's secret was replaced by keys, and that an earlier release let it work again.
 	SecretRevived bool `cbor:"1193,keyasint,omitempty"`
 	// OriginsAdopted, of the settings, says that the audit log of earlier releases was searched for lost providers and revived secrets.

@@ -116,6 +116,8 @@ func (p SitePerson) LastSignIn() (at Time) {
 // their owner returns.
 type DormantAccount struct {
 	Row FedRow `cbor:"1,keyasint"` // as of the last feed that had the person
+	// LastFeed is the place of that feed, or nil before command version 7.
+	LastFeed *FeedPlace `cbor:"1193,keyasint,omitempty"`
 
 	PasswordHash       string   `cbor:"2,keyasint,omitempty"` // of the site password
 	PreviousHashes     []string `cbor:"3,keyasint,omitempty"`
@@ -133,6 +135,8 @@ type DormantAccount struct {
 	LockedUntil Time `cbor:"12,keyasint,omitempty"`
 	// AwaitsFactor says that the person still needs a setup code; see User.AwaitsFactor.
 	AwaitsFactor bool `cbor:"850,keyasint,omitempty"`
+	// Holdings are the present and former roles and groups of a person with a second factor; see RuleMarks.FormerHoldings.
+	Holdings []ID `cbor:"1194,keyasint,omitempty"`
 	// Keys are the person's API keys and device passwords, and KeyMakers say which of them somebody else has created.
 	Keys      []APIKey         `cbor:"1190,keyasint,omitempty"`
 	KeyMakers []MadeCredential `cbor:"1191,keyasint,omitempty"`
@@ -142,7 +146,8 @@ type DormantAccount struct {
 	SealedSecret []byte `cbor:"531,keyasint,omitempty"` // of a RADIUS client
 	LockedDown   bool   `cbor:"11,keyasint,omitempty"`
 	// KeysFrom is the log index from which people's keys for the client were valid. 0: none of them returns.
-	KeysFrom uint64 `cbor:"1192,keyasint,omitempty"`
+	KeysFrom       uint64 `cbor:"1192,keyasint,omitempty"`
+	FactorRequired uint64 `cbor:"1195,keyasint,omitempty"` // as in RuleMarks
 }
 
 // KeepsKeysAt tells whether API keys and device passwords can still return. They are kept only as long as in a Suspension.

@@ -78,7 +78,11 @@ func (s *Service) RemoveFactorOf(ctx context.Context, t Target, factor iam.ID) (
 	var owner iam.ID
 	res, err := s.on(ctx, t, access.RemoveFactors, func(u iam.User) (fsm.Command, error) {
 		owner = u.ID
-		return &fsm.RemoveFactor{User: u.ID, ID: factor}, s.Login.State.Read(func(r *store.Reader) error { return keepRequiredFactor(r, u, factor) })
+		cmd := &fsm.RemoveFactor{User: u.ID, ID: factor}
+		return cmd, s.Login.State.Read(func(r *store.Reader) error {
+			cmd.NeedsSetupCode = r.ActiveCommands() >= 7 && access.ResetNeedsSetupCode(r, u)
+			return keepRequiredFactor(r, u, factor)
+		})
 	})
 	if err == nil {
 		w := s.writeToOwner(t.Origin, owner)

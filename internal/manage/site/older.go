@@ -71,6 +71,18 @@ func disableSuspended(part iam.FeedPart) {
 	}
 }
 
+// dropLapses is for a site whose cluster does not have command version 7 yet.
+func dropLapses(part iam.FeedPart) {
+	for _, c := range part.Changes {
+		if c.User != nil {
+			c.User.Lapses = iam.PersonLapses{}
+		}
+		if c.Client != nil {
+			c.Client.Lapses = iam.ClientLapses{}
+		}
+	}
+}
+
 // storeAsFormat1 is for a site whose cluster does not have command version 5 yet. It treats each row as release 0.3.0 does. The first
 // feed after the upgrade puts all rows again.
 func storeAsFormat1(part iam.FeedPart) {

@@ -118,6 +118,7 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 	}
 	if !state.SinceVersion(f.State, iam.SuspensionsSince, true) {
 		a.begin.Head.KeysFrom = 0
+		a.begin.Head.PersonalKeysLapsed = 0
 	}
 	o.RequestID, a.begin.Upload = iam.ID{}, iam.NewID()
 	for a.begin.Parts = 0; len(d.steps) > 0; a.begin.Parts++ {
@@ -127,6 +128,7 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 		}
 		if !state.SinceVersion(f.State, iam.SuspensionsSince, true) {
 			disableSuspended(part)
+			dropLapses(part)
 		}
 		if !upgraded {
 			storeAsFormat1(part)

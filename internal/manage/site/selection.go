@@ -29,6 +29,7 @@ type selection struct {
 	roles, groups idSet
 	portable      map[iam.ID]iam.ID // the ids of iam.SharedRoles in feeds
 	holdings      map[string]holding
+	factorHistory *access.FactorHistory
 	adminGroups   idSet // nil until describeAdministrator needs them
 }
 
@@ -57,7 +58,7 @@ func selectionRules(r *store.Reader, site iam.Site) *selection {
 	epoch, _ := r.Epoch()
 	s := &selection{
 		r: r, site: site, epoch: epoch.Base().Number, attributes: map[string]bool{}, portable: map[iam.ID]iam.ID{}, holdings: map[string]holding{},
-		selecting: idSet{}, relevant: idSet{}, roles: idSet{}, groups: idSet{},
+		selecting: idSet{}, relevant: idSet{}, roles: idSet{}, groups: idSet{}, factorHistory: access.NewFactorHistory(r),
 	}
 	if !site.Retired() {
 		s.selectingGroups = append(access.GroupsWithin(r, site.Groups), access.GroupsGiving(r, site.Roles...)...)
@@ -230,6 +231,7 @@ func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 		}
 	}
 	s.describeEnds(u, row)
+	s.describeLapses(u, row)
 	s.describeAdministrator(u, row)
 	row.Profile.Bio = ""
 	maps.DeleteFunc(row.Profile.Attributes, func(name, _ string) bool {
@@ -249,6 +251,15 @@ func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 		}
 	}
 	return row
+}
+
+func (s *selection) describeLapses(u iam.User, row *iam.FedUser) {
+	row.Lapses.Password = s.factorHistory.OfUser(u).Password
+	for _, lost := range s.r.RuleMarks(u.ID).LostApplications {
+		if slices.Contains(s.site.Clients, lost.Client) {
+			row.Lapses.Applications = append(row.Lapses.Applications, lost)
+		}
+	}
 }
 
 // isStrongHash tells whether a hash may travel: Argon2id, or bcrypt with a cost of 10 or more. It does not ask the hashing policy, or
@@ -298,7 +309,7 @@ func (s *selection) configuration() (all []iam.FeedChange) {
 		row := &iam.FedClient{
 			Client: c.WithLocalPart(iam.Client{}), Scopes: scopeNames(c.Scopes, s.r.TravelsWithClient),
 			Tokens: iam.FeedMark{Epoch: s.epoch, Index: c.Generation}, Sessions: iam.FeedMark{Epoch: s.epoch, Index: c.SessionsFrom},
-			Secrets: s.r.Withdrawal(c.ID).Secrets,
+			Secrets: s.r.Withdrawal(c.ID).Secrets, Lapses: s.r.RuleMarks(c.ID).ClientLapses(),
 		}
 		row.Client.Scopes, row.Client.Hold, row.Client.AccessRules = nil, "", c.WithReferences(s.portableID)
 		for _, name := range c.Asks {

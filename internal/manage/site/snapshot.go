@@ -90,6 +90,9 @@ func (s *snapshot) describe(r *store.Reader, people int) {
 		Passwords: settings.Passwords, PasskeyDomain: settings.PasskeyDomain(), DisabledAccounts: r.SiteStatus(s.site.ID).DisabledAccounts, Security: settings.Security(),
 		Posix: settings.Posix,
 	}
+	if _, hasOwnValue := s.site.Settings["KEYSTONE_PERSONAL_API_KEYS"]; !hasOwnValue {
+		s.head.PersonalKeysLapsed = r.RuleMarks(iam.ID{}).APIKeys
+	}
 	if epoch.Suspends {
 		s.head.KeysFrom = max(1, epoch.APIKeysFrom())
 	}

@@ -25,6 +25,7 @@ type originSearch struct {
 	providerDeleted iam.Time            // last
 	signedIn        map[iam.ID]iam.Time // first sign-in of users who have no way to sign in now
 	keysChanged     map[iam.ID]iam.Time // last change of the keys of clients that have had no new secret since
+	holdings        holdingSearch
 }
 
 // adoptAuditedOrigins ends access that releases before command version 7 left in place without a trace in the rows.
@@ -56,6 +57,7 @@ func (o *originSearch) readEntries(r *store.Reader) (complete bool) {
 	if o.signedIn == nil {
 		o.signedIn = map[iam.ID]iam.Time{}
 		o.keysChanged = map[iam.ID]iam.Time{}
+		o.holdings = newHoldingSearch()
 	}
 	left := originEntriesAtOnce
 	r.WalkAudit(o.next, false, func(e iam.AuditEntry) bool {
@@ -78,6 +80,7 @@ func (o *originSearch) noteEntry(r *store.Reader, e iam.AuditEntry) {
 	if o.upgraded {
 		return
 	}
+	o.holdings.noteEntry(r, e)
 	switch e.Type {
 	case "cluster.version_activated":
 		version, _ := strconv.Atoi(e.Target)
@@ -122,6 +125,9 @@ func (o *originSearch) commands(r *store.Reader) (all []fsm.Command) {
 	}
 	for some := range slices.Chunk(clients, fsm.MaxAuditedOrigins) {
 		all = append(all, &fsm.AdoptAuditedOrigins{RevivedSecret: some})
+	}
+	for some := range slices.Chunk(o.holdings.oldestFirst(), fsm.MaxAuditedOrigins) {
+		all = append(all, &fsm.AdoptAuditedOrigins{FormerHoldings: some})
 	}
 	if len(all) > 0 || o.long {
 		all = append(all, &fsm.AdoptAuditedOrigins{Done: true})

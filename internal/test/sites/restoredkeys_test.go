@@ -51,3 +51,47 @@ func TestKeysAtASiteOutlastARestoreOfTheCenter(t *testing.T) {
 	resumeKeys()
 	expect("mira", false)
 }
+
+func TestDormantKeysOutlastARestoreOfTheCenter(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	l := startLapseTrial(t)
+	var backup string
+	backUp := func(l lapseTrial) { backup = l.backup() }
+	restore := func(l lapseTrial) {
+		l.restore(backup)
+		must(l.admin().ResumeSite(ctx, "ship7"))(t)
+	}
+	shipGets := func(clients ...string) lapseStep {
+		return func(l lapseTrial) { l.change(l.ship, api.SiteSpec{Clients: list(clients...), DropPeople: true}) }
+	}
+	revokeAll := func(l lapseTrial) { must(l.admin().RevokeAll(ctx, "a leak"))(t) }
+	noPerson, noClient := shipSelects("nobody"), shipGets()
+	type steps []lapseStep
+	for _, c := range []struct {
+		name      string
+		steps     steps
+		resumable bool
+	}{
+		{"the person is away", steps{noPerson, feedArrives, backUp, restore, feedArrives}, true},
+		{"the client is away", steps{noClient, feedArrives, backUp, restore, feedArrives}, true},
+		{"both are away", steps{noPerson, noClient, feedArrives, backUp, restore, feedArrives}, true},
+		{"all was revoked", steps{noPerson, noClient, feedArrives, revokeAll, feedArrives, backUp, restore, feedArrives}, false},
+		{"access was taken since", steps{noPerson, feedArrives, backUp, restore, dayInside(), feedArrives}, false},
+		{"the restore brings both back", steps{backUp, noPerson, noClient, feedArrives, restore}, true},
+	} {
+		key := must(l.ship.admin().CreateAPIKey(ctx, keyOf("mira"), api.APIKeyRequest{Name: c.name, Application: "log"}))(t).Key
+		l.run(append(c.steps, shipGets("log"))...)
+		l.restoreAccess()
+		if l.ship.user("mira").Blocked {
+			must(l.ship.admin().UnblockUser(ctx, "mira"))(t)
+		}
+		if l.ship.active(key) {
+			t.Errorf("%s: the key works before it is resumed", c.name)
+		}
+		must(l.ship.admin().ResumeAPIKeys(ctx, api.SuspendedAPIKeysRequest{All: true}))(t)
+		if works := l.ship.active(key); works != c.resumable {
+			t.Errorf("%s: the key works after it was resumed: %t", c.name, works)
+		}
+	}
+}

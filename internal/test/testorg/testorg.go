@@ -90,7 +90,7 @@ func (o *Org) Role(r iam.Role) iam.Role {
 func (o *Org) Group(g iam.Group) iam.Group {
 	o.t.Helper()
 	g.ID = cmp.Or(g.ID, iam.NewID())
-	return write[iam.Group](o, &fsm.PutGroup{Group: g})
+	return write[iam.Group](o, &fsm.PutGroup{Group: g, IfVersion: g.Version})
 }
 
 // User creates an enabled user, or replaces the user if it has an ID. By default, a new user has no password.

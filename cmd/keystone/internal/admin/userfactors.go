@@ -68,7 +68,11 @@ func userRemoveFactorCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if cli.Summarize(cmd, "Removed the second factor %s of %s.", id, ref) {
+		summary := "Removed the second factor %s of %s."
+		if user, err := c.User(ctx, ref); err == nil && user.NeedsSetupCode { // the removal has succeeded in any case
+			summary += "\nThis person needs a setup code before they can sign in again. Create one with \"keystone user setup-code\"."
+		}
+		if cli.Summarize(cmd, summary, id, ref) {
 			return nil
 		}
 		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"factor removed", id}})
