@@ -114,6 +114,13 @@ func (w *rewind) moveRow(row any) {
 		row.Step = min(row.Step, w.to.Unix()/cmp.Or(row.TOTP.Period, 30))
 	case *iam.SiteStatus: // its other times are in feeds and reports
 		row.LastContact, row.Log.BrokenAt = min(row.LastContact, w.to), min(row.Log.BrokenAt, w.to)
+	case *iam.DormantAccount: // its keys follow the rules for rows of their own
+		keys := row.Keys
+		row.Keys = nil
+		defer func() { row.Keys = keys }()
+		for i := range keys {
+			w.moveRow(&keys[i])
+		}
 	case *iam.Key: // a replaced key must stay older than its successor
 		if row.VerifyUntil != 0 && row.SignFrom > w.to {
 			row.SignFrom = w.justPast() - 1
@@ -138,6 +145,8 @@ func (w *rewind) staying(row any) *iam.Time {
 		at, stays = &row.ExpiresAt, row.CreatedAt <= w.to
 	case *iam.Client:
 		at, stays = &row.PreviousUntil, row.UpdatedAt <= w.to
+	case *iam.DormantAccount:
+		at, stays = &row.ExpiresAt, row.ExpiresAt.Add(-iam.DormantTime) <= w.to
 	case *iam.Consent:
 		at, stays = &row.ExpiresAt, row.GivenAt <= w.to
 	case *iam.KnownDevice:

@@ -78,7 +78,7 @@ var timeFields = map[string]timeKind{
 	"RuleMarks.ProtectedUntil": byClock, "RuleMarks.OffboardedAt": byClock,
 
 	"SitePerson.PasswordEndedAt": byClock, "SitePerson.UnusedSince": byClock, "KeptPassword.SetAt": byClock, "SiteUse.SignedInAt": byClock,
-	"DormantAccount.PasswordChangedAt": byClock, "DormantAccount.ExpiresAt": byClock, "DormantAccount.LockedUntil": chosen, "ReportedBlocks": foreign,
+	"DormantAccount.PasswordChangedAt": byClock, "DormantAccount.ExpiresAt": perRow, "DormantAccount.LockedUntil": chosen, "ReportedBlocks": foreign,
 }
 
 // stays tells whether a clock repair leaves all times of this kind alone.

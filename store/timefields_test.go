@@ -46,7 +46,7 @@ func TestEveryTimeFieldIsClassified(t *testing.T) {
 		if !used[name] {
 			t.Errorf("no row has %s: remove it from timeFields", name)
 		}
-		if typ, _, _ := strings.Cut(name, "."); kind == perRow && !strings.Contains("User APIKey Client Consent KnownDevice SAMLKey", typ) {
+		if typ, _, _ := strings.Cut(name, "."); kind == perRow && !strings.Contains("User APIKey Client Consent DormantAccount KnownDevice SAMLKey", typ) {
 			t.Errorf("%s needs a rule in rewind.staying, and a case in TestRewindKeepsChosenDates", name)
 		}
 	}
@@ -72,7 +72,16 @@ func TestRewindKeepsChosenDates(t *testing.T) {
 		"known device from before":                  {&iam.KnownDevice{CreatedAt: earlier, ExpiresAt: soon}, &iam.KnownDevice{CreatedAt: earlier, ExpiresAt: soon}},
 		"planned SAML key":                          {&iam.SAMLKey{CreatedAt: earlier, SignFrom: soon}, &iam.SAMLKey{CreatedAt: earlier, SignFrom: soon}},
 		"SAML key that signed at once":              {&iam.SAMLKey{CreatedAt: wrong, SignFrom: wrong}, &iam.SAMLKey{CreatedAt: past, SignFrom: past}},
-		"deadline from the center":                  {&iam.FeedTerm{ValidUntil: soon}, &iam.FeedTerm{ValidUntil: soon}},
+		"suspension by the wrong clock":             {&iam.User{Suspension: iam.Suspension{Since: wrong}}, &iam.User{Suspension: iam.Suspension{Since: past}}},
+		"dormant key by the wrong clock": {
+			&iam.DormantAccount{Keys: []iam.APIKey{{CreatedAt: wrong, ExpiresAt: late, InDoubtSince: wrong}}},
+			&iam.DormantAccount{Keys: []iam.APIKey{{CreatedAt: past, ExpiresAt: past.Add(30 * day), InDoubtSince: past}}},
+		},
+		"dormant key from before": {
+			&iam.DormantAccount{ExpiresAt: earlier.Add(iam.DormantTime), Keys: []iam.APIKey{{CreatedAt: earlier, ExpiresAt: soon}}},
+			&iam.DormantAccount{ExpiresAt: earlier.Add(iam.DormantTime), Keys: []iam.APIKey{{CreatedAt: earlier, ExpiresAt: soon}}},
+		},
+		"deadline from the center": {&iam.FeedTerm{ValidUntil: soon}, &iam.FeedTerm{ValidUntil: soon}},
 	} {
 		if w.moveRow(c.row); !reflect.DeepEqual(c.row, c.want) {
 			t.Errorf("%s: got %+v, want %+v", name, c.row, c.want)
