@@ -21,19 +21,19 @@ import (
 const directoryEvery = 5 * time.Minute
 
 // WatchDirectories makes sessions and roles follow the directories, until ctx ends. The leader does that. every is the time
-// between two rounds; 0 = the usual.
+// between two rounds; 0 = the usual. The first round begins at once, so that elections postpone nothing.
 func (s *Service) WatchDirectories(ctx context.Context, every time.Duration) {
 	tick := time.NewTicker(cmp.Or(every, directoryEvery))
 	defer tick.Stop()
 	for {
+		if err := s.followDirectories(ctx); err != nil && ctx.Err() == nil {
+			s.Federation.Log.Warn("people who have left a directory may still be signed in", "error", err,
+				"detail", "The periodic check of users in an LDAP directory failed, so people who were removed or disabled there may still be signed in.")
+		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-		}
-		if err := s.followDirectories(ctx); err != nil && ctx.Err() == nil {
-			s.Federation.Log.Warn("people who have left a directory may still be signed in", "error", err,
-				"detail", "The periodic check of users in an LDAP directory failed, so people who were removed or disabled there may still be signed in.")
 		}
 	}
 }
