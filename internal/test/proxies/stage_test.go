@@ -96,6 +96,7 @@ func (s *stage) createWebsite(id string, addresses ...string) {
 		r.RedirectURIs = append(r.RedirectURIs, address+"/.keystone/callback")
 	}
 	must(s.admin().CreateClient(s.t.Context(), r))(s.t)
+	s.WaitAgreed() // the proxy may ask any node
 }
 
 // generate asks the cluster for a configuration on loopback.
