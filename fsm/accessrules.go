@@ -81,7 +81,7 @@ func withdrawApplications(tx *store.Tx, m Meta, old, u iam.User) {
 
 // closeApplications ends what a user has at applications that no longer admit them.
 func closeApplications(tx *store.Tx, m Meta, user iam.ID, closed []iam.Client) {
-	noteLostApplications(tx, m, user, closed...)
+	noteClosedApplications(tx, m, user, closed)
 	for _, c := range closed {
 		if m.later || c.AllowsGrant(iam.GrantTokenExchange) { // such tokens belong to the session of another client
 			revokeAccessTokens(tx, m, c)
@@ -157,12 +157,11 @@ func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 	} else {
 		change()
 	}
-	closed := access.ClosedClients(&tx.Reader, before, holdings())
-	for _, c := range closed {
+	for _, c := range access.ClosedClients(&tx.Reader, before, holdings()) {
 		revokeAccessTokens(tx, m, c)
 		beginReview(tx, m, c)
+		beginPeopleReview(tx, m, c)
 	}
-	beginPeopleReview(tx, m, closed...)
 	return nil
 }
 

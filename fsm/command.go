@@ -75,6 +75,8 @@ type Meta struct {
 	inferred bool
 	// suspendsKeys says that API keys and device passwords are suspended instead of removed; see feeding.signingOut.
 	suspendsKeys bool
+	// feedBegan is the log index of BeginFeed, in the steps that apply the feed; see indexForReviews.
+	feedBegan uint64
 }
 
 func (m Meta) because(cause iam.Cause) Meta {

@@ -32,9 +32,7 @@ func (f feeding) removeFedUser(u iam.User) error {
 			d.PasswordMaker = made.Maker
 		}
 	}
-	if m.Has(ruleFormerHoldingsAreMarked) && HasSecondFactor(&tx.Reader, u.ID) {
-		d.Holdings = slices.Concat(u.Roles, u.Groups, tx.RuleMarks(u.ID).FormerHoldings)
-	}
+	d.Guarded = hasGuardedAccess(tx, m, u)
 	f.keepKeysDormant(u, center, &d)
 	if err := removeUser(tx, m, u); err != nil {
 		return err
@@ -86,8 +84,10 @@ func (f feeding) welcomeBack(u *iam.User, is iam.FedRow) {
 		}
 		returned = append(returned, "+factors")
 	}
-	u.AwaitsFactor = d.AwaitsFactor || (hadFactor && len(is.Passkeys) == 0 && f.lacksFactorForSite(*u, d.Holdings))
-	addFormerHoldings(tx, m, u.ID, iam.Without(d.Holdings, slices.Concat(u.Roles, u.Groups)))
+	u.AwaitsFactor = d.AwaitsFactor || (hadFactor && len(is.Passkeys) == 0 && f.lacksFactorForSite(*u, d.Guarded))
+	if d.Guarded {
+		markGuarded(tx, m, u.ID, m.Index)
+	}
 	if len(d.SSHKeys) > 0 && !siteSSHKeysEnded(d.Row, is) {
 		for _, k := range d.SSHKeys {
 			tx.PutSSHKey(k)

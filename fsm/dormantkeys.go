@@ -94,6 +94,7 @@ func (f feeding) keepClientKeysDormant(c iam.Client, center iam.Center, was iam.
 	}
 	marks := f.tx.RuleMarks(c.ID)
 	d.KeysFrom = max(access.KeysValidFrom(&f.tx.Reader, &c), marks.KeyBound, marks.CertBound)
+	d.ClientID = c.ClientID
 	d.FactorRequired = marks.FactorRequired
 	d.Row.Digest = was.Digest
 	d.Row.Sessions = was.Sessions
@@ -101,14 +102,20 @@ func (f feeding) keepClientKeysDormant(c iam.Client, center iam.Center, was iam.
 	d.LastFeed = center.Applied.PlaceInHistory()
 }
 
-// returnClientKeys makes people's keys for a client valid again, if the center sends the client exactly as it was. A restore changes
-// every row, so it is then enough that the center has revoked nothing. The keys return suspended in that case.
+// clientKeysOutlasted tells whether the center can't have ended a dormant client's keys without saying so in a lapse.
+func (f feeding) clientKeysOutlasted(d iam.DormantAccount, is iam.FedRow) bool {
+	center, _ := f.tx.Center()
+	if d.LastFeed != nil && d.LastFeed.RecordsLapses && d.LastFeed.Recipient == center.Begun.Recipient {
+		return d.Row.Sessions == is.Sessions || f.noActSince(d.Row.Sessions.Index, is.Sessions.Index)
+	}
+	return len(is.Digest) > 0 && slices.Equal(d.Row.Digest, is.Digest) && f.restoredAt == 0
+}
+
+// returnClientKeys makes people's keys for a client valid again. After a restore of the center they return suspended.
 func (f feeding) returnClientKeys(c iam.Client, d iam.DormantAccount, is iam.FedRow) {
-	unchanged := len(is.Digest) > 0 && slices.Equal(d.Row.Digest, is.Digest) && f.restoredAt == 0
-	onlyRestored := d.KeysFrom != 0 && f.noActSince(d.Row.Sessions.Index, is.Sessions.Index) && f.noActSince(d.Row.Tokens.Index, is.Tokens.Index)
 	revoked, _ := f.tx.Revocation(iam.RevokedClient, c.ClientID)
 	hadNamesake := revoked.Index > d.Index // keys name their client only by its client_id
-	if (!unchanged && !onlyRestored) || hadNamesake || !d.KeepsKeysAt(f.tx.TrustedTime()) {
+	if !f.clientKeysOutlasted(d, is) || hadNamesake || !d.KeepsKeysAt(f.tx.TrustedTime()) {
 		return
 	}
 	marks := f.tx.RuleMarks(c.ID)
@@ -116,4 +123,15 @@ func (f feeding) returnClientKeys(c iam.Client, d iam.DormantAccount, is iam.Fed
 	marks.FactorRequired = d.FactorRequired
 	marks.Returned = f.m.Index
 	f.tx.PutRuleMarks(marks)
+	if d.Row.Tokens.Index != is.Tokens.Index { // the client may now exclude people whom only the site has admitted
+		beginReview(f.tx, f.m, c)
+	}
+}
+
+// endKeysForDormantClient removes a person's keys for a client that may return.
+func (f feeding) endKeysForDormantClient(user, client iam.ID) {
+	d, _ := f.tx.DormantAccount(client)
+	if _, hasNamesake := f.tx.ClientByClientID(d.ClientID); d.ClientID != "" && !hasNamesake {
+		removeAPIKeys(f.tx, user, func(k iam.APIKey) bool { return k.ClientID == d.ClientID })
+	}
 }

@@ -20,14 +20,14 @@ type AdoptAuditedOrigins struct {
 	RevivedSecret []AuditedRow `cbor:"2,keyasint,omitempty"`
 	// Done says that the audit log need not be read again.
 	Done bool `cbor:"3,keyasint,omitempty"`
-	// FormerHoldings are added to those in iam.RuleMarks.
-	FormerHoldings []FormerHolding `cbor:"4,keyasint,omitempty"`
+	// Guarded are the users, groups and roles that have lost access which requires a second factor.
+	Guarded []GuardedSubject `cbor:"4,keyasint,omitempty"`
 }
 
-// FormerHolding is a role or group that was taken from a user, a group or a client's access rules.
-type FormerHolding struct {
+// GuardedSubject is a value for iam.FactorMarks.Guarded.
+type GuardedSubject struct {
 	Subject iam.ID `cbor:"1,keyasint"`
-	Lost    iam.ID `cbor:"2,keyasint"`
+	Until   uint64 `cbor:"2,keyasint"`
 }
 
 // AuditedRow is a user or a client, with the time of the audit entry about it.
@@ -47,7 +47,7 @@ func (*AdoptAuditedOrigins) event() Event { return Event{} }
 
 // Validate implements Command.
 func (c *AdoptAuditedOrigins) Validate() error {
-	if max(len(c.LostProvider), len(c.RevivedSecret), len(c.FormerHoldings)) > MaxAuditedOrigins {
+	if max(len(c.LostProvider), len(c.RevivedSecret), len(c.Guarded)) > MaxAuditedOrigins {
 		return iam.Errorf(iam.InternalError, "At most %d users and clients can be updated from the audit log at a time.", MaxAuditedOrigins)
 	}
 	return nil
@@ -64,8 +64,8 @@ func (c *AdoptAuditedOrigins) apply(tx *store.Tx, m Meta) (any, error) {
 			settleRevivedSecret(tx, m, client, row.At)
 		}
 	}
-	for _, row := range c.FormerHoldings {
-		addFormerHoldings(tx, m, row.Subject, []iam.ID{row.Lost})
+	for _, row := range c.Guarded {
+		markGuarded(tx, m, row.Subject, min(row.Until, m.Index))
 	}
 	if c.Done {
 		marks := tx.RuleMarks(iam.ID{})

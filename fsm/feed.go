@@ -187,7 +187,7 @@ func (c *BeginFeed) needsVersion() uint64 {
 	return max(
 		withField(!sameRow(c.Head, c.Head.InFormat1()), 5),
 		withField(c.Head.Posix != (iam.PosixRange{}), 6),
-		withField(c.Head.KeysFrom != 0 || c.Head.PersonalKeysLapsed != 0, iam.SuspensionsSince),
+		withField(c.Head.KeysFrom != 0 || c.Head.PersonalKeysLapsed != 0 || c.Head.RecordsLapses, iam.SuspensionsSince),
 	)
 }
 
@@ -321,6 +321,9 @@ func (*AdvanceFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	in := &center.Intake
 	if !in.Applying {
 		return nil, nil
+	}
+	if m.Has(ruleFeedIsOneChange) {
+		m.feedBegan = center.Version
 	}
 	if in.Part < in.Parts {
 		term, _ := tx.FeedTerm()

@@ -18,6 +18,7 @@ func (f feeding) followPersonLapses(old, u iam.User, lapses iam.PersonLapses) {
 		if lost.Index <= f.knownUntil {
 			continue
 		}
+		f.endKeysForDormantClient(u.ID, lost.Client)
 		if c, _ := tx.Client(lost.Client); c.Fed && !hasApplicationFromSite(&tx.Reader, old, c) {
 			closed = append(closed, c)
 		}

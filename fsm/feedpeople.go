@@ -44,8 +44,10 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	sinceLastSeen := f.sinceLastFeedOf(u.ID)
 	if exists {
 		hadFactor := HasSecondFactor(&tx.Reader, u.ID)
+		f.markGuardedLapses(u.ID, row.Lapses)
+		wasGuarded := hasGuardedAccess(tx, m, old)
 		f.withdrawFromUser(old, u, was, *memo)
-		u.AwaitsFactor = u.AwaitsFactor || (hadFactor && f.lacksFactorForSite(u, slices.Concat(old.Roles, old.Groups)))
+		u.AwaitsFactor = u.AwaitsFactor || (hadFactor && f.lacksFactorForSite(u, wasGuarded))
 	} else {
 		sinceLastSeen.welcomeBack(&u, *memo)
 	}
@@ -69,16 +71,15 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 }
 
 // lacksFactorForSite tells whether a person has no second factor, and only the site's settings, roles or applications require one.
-// alsoHeld are earlier roles and groups of the person that their marks don't have.
-func (f feeding) lacksFactorForSite(u iam.User, alsoHeld []iam.ID) bool {
+// wasGuarded is hasGuardedAccess from before the person lost their factors.
+func (f feeding) lacksFactorForSite(u iam.User, wasGuarded bool) bool {
 	r := &f.tx.Reader
 	if !f.m.Has(ruleRecoveryEndsCredentials) || u.FedFactor || HasSecondFactor(r, u.ID) {
 		return false
 	}
 	const most = 1000 // bounds the command. One of the clients that are not read may require a factor
 	clients := r.Clients(iam.ID{}, most+1)
-	neededBefore := f.m.Has(ruleFormerHoldingsAreMarked) && access.FormerAccessOf(r, u, alsoHeld...).NeedsSecondFactor(clients)
-	return len(clients) > most || neededBefore || access.StandingOf(momentOf(f.tx, f.m), u).NeedsSecondFactor(clients)
+	return len(clients) > most || wasGuarded || access.StandingOf(momentOf(f.tx, f.m), u).NeedsSecondFactor(clients)
 }
 
 // userOf returns the account that a row describes. A site password stays until the password changes at the center.

@@ -37,10 +37,10 @@ func genNoteSubgroups(t *rapid.T, _ *hints) Command {
 
 func genAdoptAuditedOrigins(t *rapid.T, h *hints) Command {
 	return &AdoptAuditedOrigins{
-		LostProvider:   []AuditedRow{{ID: genID(t, 'u', 4), At: h.now}},
-		RevivedSecret:  []AuditedRow{{ID: genID(t, 'c', 2), At: h.now}},
-		FormerHoldings: []FormerHolding{{Subject: genID(t, 'u', 4), Lost: genID(t, 'g', 2)}},
-		Done:           rapid.Bool().Draw(t, "done"),
+		LostProvider:  []AuditedRow{{ID: genID(t, 'u', 4), At: h.now}},
+		RevivedSecret: []AuditedRow{{ID: genID(t, 'c', 2), At: h.now}},
+		Guarded:       []GuardedSubject{{Subject: genID(t, 'u', 4), Until: 5}},
+		Done:          rapid.Bool().Draw(t, "done"),
 	}
 }
 

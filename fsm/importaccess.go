@@ -28,7 +28,7 @@ func (b *importing) sameAccess(row ImportedUser, rec iam.Imported) bool {
 		return false
 	}
 	return rec.LockedUntil == row.User.LockedUntil && rec.NoPassword == row.hasNoPassword() && rec.AwaitsFactor == row.User.AwaitsFactor &&
-		!rec.Unreadable && !b.offboards(row) && !b.owesDefaultRole(rec)
+		!rec.Unreadable && !b.offboards(row) && !b.owesDefaultRole(rec) && !b.owesGuardedMark(row)
 }
 
 func (b *importing) offboards(row ImportedUser) bool {

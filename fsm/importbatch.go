@@ -83,6 +83,8 @@ type ImportedUser struct {
 
 	Posix   iam.PosixChoice `cbor:"600,keyasint,omitzero"`
 	SSHKeys []iam.SSHKey    `cbor:"610,keyasint,omitempty"`
+	// GuardedAccess is access.GuardedFormerAccess at the source.
+	GuardedAccess bool `cbor:"1198,keyasint,omitempty"`
 	// OffboardedAt is when the user was last offboarded at the source.
 	OffboardedAt iam.Time `cbor:"830,keyasint,omitempty"`
 	// LeavesFactor says that the user has a second factor at the source, but that the row brings none.
@@ -150,7 +152,8 @@ func (*ImportBatch) Kind() Kind { return kindImportBatch }
 func (*ImportBatch) Revokes() bool { return false }
 
 func (c *ImportBatch) needsVersion() uint64 {
-	if c.StrictFactors != nil || c.ExactRoles || c.hasSuspensions() {
+	hasGuardedUsers := slices.ContainsFunc(c.Users, func(u ImportedUser) bool { return u.GuardedAccess })
+	if c.StrictFactors != nil || c.ExactRoles || c.hasSuspensions() || hasGuardedUsers {
 		return iam.SuspensionsSince
 	}
 	if len(c.Blocked) > 0 || slices.ContainsFunc(c.Users, func(u ImportedUser) bool {

@@ -126,6 +126,9 @@ func (b *importing) takeBelongings(u iam.User, row ImportedUser, rec *iam.Import
 		outcome = b.takePosix(posixOwnerOfUser(u), row.Posix, outcome)
 	}
 	apps, factors, links := b.apps(row, rec), b.factors(row, rec), b.links(row, rec)
+	if b.owesGuardedMark(row) || (row.GuardedAccess && (apps || factors)) {
+		markGuarded(b.tx, b.m, u.ID, b.m.Index)
+	}
 	if keys := b.sshKeys(row, rec); (apps || factors || links || keys) && outcome == iam.ImportUnchanged {
 		outcome = iam.ImportUpdated
 	}

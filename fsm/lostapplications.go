@@ -16,57 +16,69 @@ func recordsLostApplications(tx *store.Tx, m Meta) bool {
 	return m.Has(ruleLapsesReachSites) && tx.SiteCount() > 0
 }
 
-// noteLostApplications writes a user's iam.RuleMarks.LostApplications, and drops those of deleted clients.
-func noteLostApplications(tx *store.Tx, m Meta, user iam.ID, lost ...iam.Client) {
-	if len(lost) == 0 || m.inferred || !recordsLostApplications(tx, m) {
+// noteClosedApplications follows a change of one user.
+func noteClosedApplications(tx *store.Tx, m Meta, user iam.ID, closed []iam.Client) {
+	if len(closed) == 0 || m.inferred || !recordsLostApplications(tx, m) {
 		return
 	}
+	var lost []iam.LostApplication
+	for _, c := range closed {
+		lost = append(lost, iam.LostApplication{Client: c.ID, Index: m.Index})
+	}
+	noteLostApplications(tx, user, lost...)
+}
+
+// noteLostApplications adds to a user's iam.RuleMarks.LostApplications, and drops those of deleted clients.
+func noteLostApplications(tx *store.Tx, user iam.ID, lost ...iam.LostApplication) {
 	marks := tx.RuleMarks(user)
-	marks.LostApplications = slices.DeleteFunc(slices.Clone(marks.LostApplications), func(l iam.LostApplication) bool {
+	all := marks.LostApplications
+	for _, one := range lost {
+		all = iam.WithLostApplication(all, one)
+	}
+	if slices.Equal(all, marks.LostApplications) {
+		return
+	}
+	marks.LostApplications = slices.DeleteFunc(all, func(l iam.LostApplication) bool {
 		_, exists := tx.Client(l.Client)
 		return !exists
 	})
-	for _, c := range lost {
-		others := slices.DeleteFunc(marks.LostApplications, func(l iam.LostApplication) bool { return l.Client == c.ID })
-		marks.LostApplications = append(others, iam.LostApplication{Client: c.ID, Index: m.Index})
-	}
 	tx.PutRuleMarks(marks)
 }
 
-// beginPeopleReview follows a change of a group or of access rules, which can affect too many people for one command. It leaves out
-// the clients that no site has.
-func beginPeopleReview(tx *store.Tx, m Meta, clients ...iam.Client) {
-	if len(clients) == 0 || !recordsLostApplications(tx, m) {
+// beginPeopleReview follows a change of a group or of access rules, which can affect too many people for one command.
+func beginPeopleReview(tx *store.Tx, m Meta, c iam.Client) {
+	if !recordsLostApplications(tx, m) {
 		return
 	}
-	sites := tx.Sites(iam.ID{}, math.MaxInt32)
-	for _, c := range clients {
-		if !slices.ContainsFunc(sites, func(s iam.Site) bool { return !s.Retired() && slices.Contains(s.Clients, c.ID) }) {
-			continue
-		}
-		review, pending := tx.Review(c.ID)
-		if !pending {
-			review = iam.Review{Client: c.ID, From: m.Index}
-		}
-		review.ForSites = iam.PeopleReview{From: cmp.Or(review.ForSites.From, m.Index)}
-		tx.PutReview(review)
+	review, pending := tx.Review(c.ID)
+	if !pending {
+		review = iam.Review{Client: c.ID, From: m.Index}
 	}
+	review.ForSites = iam.PeopleReview{From: cmp.Or(review.ForSites.From, m.Index)}
+	tx.PutReview(review)
+}
+
+// someSiteMayHave tells whether a site gets a client, or was ever sent it and may keep dormant keys.
+func someSiteMayHave(tx *store.Tx, client iam.ID) bool {
+	return slices.ContainsFunc(tx.Sites(iam.ID{}, math.MaxInt32), func(s iam.Site) bool {
+		return !s.Retired() && (slices.Contains(s.Clients, client) || tx.SentRows(s.ID, client.Ending()).Rows.Has(client))
+	})
 }
 
 // reviewPeople looks at the next users, and returns what is left to do.
 func (s *reviewStep) reviewPeople(people iam.PeopleReview, client iam.Client) iam.PeopleReview {
-	if people.From == 0 || client.ID.IsZero() {
+	if people.From == 0 {
+		return people
+	}
+	if client.ID.IsZero() || (people.After.IsZero() && !someSiteMayHave(s.tx, client.ID)) {
+		s.looked += s.tx.SiteCount()
 		return iam.PeopleReview{}
 	}
 	for _, u := range s.tx.Users(people.After, maxReviewed-s.looked+1) {
 		if s.spent() {
 			return people
 		}
-		lost := access.LostByRules(&s.tx.Reader, u, &client, people.From)
-		isNoted := func(l iam.LostApplication) bool { return l.Client == client.ID && l.Index >= lost }
-		if lost != 0 && !slices.ContainsFunc(s.tx.RuleMarks(u.ID).LostApplications, isNoted) {
-			noteLostApplications(s.tx, s.m, u.ID, client)
-		}
+		noteLostApplications(s.tx, u.ID, access.LostByRules(&s.tx.Reader, u, &client, people.From))
 		people.After = u.ID
 		s.looked++
 	}

@@ -45,3 +45,29 @@ func TestLostApplicationsOfManyPeople(t *testing.T) {
 		}
 	})
 }
+
+func TestHalfAppliedFeedIsNoLapse(t *testing.T) {
+	bridge := id('G', 2)
+	allows := func(group iam.ID) iam.FeedChange {
+		return fedClient(wiki, "wiki", func(c *iam.FedClient) { c.Client.AllowedGroups = []iam.ID{group} })
+	}
+	for group, works := range map[iam.ID]bool{bridge: true, deck: false} {
+		m := joinedSite(t)
+		m.takeFeed(fedGroup(bridge, "Bridge"), allows(deck))
+		m.do(keyForApplication(cem, "wiki"))
+		changes := []iam.FeedChange{allows(bridge)}
+		for n := range MaxFeedPartChanges {
+			changes = append(changes, fedScope(nth('Q', n), fmt.Sprint("read:thing", n)))
+		}
+		m.do(m.stage(append(changes, fedCem(func(u *iam.FedUser) { u.Groups = []iam.ID{group} }))...))
+		for m.center().Intake.Applying {
+			m.do(&AdvanceFeed{})
+			m.do(&ReviewSessions{})
+		}
+		m.takeFeed(allows(group))
+		if m.lastingKeyWorks(cem) != works {
+			t.Errorf("the person has moved: %t, but the key works: %t", works, !works)
+		}
+		m.check()
+	}
+}

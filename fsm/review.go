@@ -10,7 +10,7 @@ import (
 )
 
 // ReviewSessions ends the next batch of sessions and API keys of users who lost an application when a group or access rule changed. The
-// leader repeats it while store.Reader.HasReviewWork. Invariant: a session ends if and only if its application would have refused it at
+// leader repeats it while CanAdvanceReviews. Invariant: a session ends if and only if its application would have refused it at
 // some point, even if access was restored since. No such session can be continued meanwhile.
 type ReviewSessions struct{}
 
@@ -36,14 +36,26 @@ const (
 	maxReviewWork = 500
 )
 
+// indexForReviews is the log index at which reviews take a change to have happened. All steps of a feed share one, or somebody who moves
+// to another group would seem to have lost access between the client's row and their own.
+func (m Meta) indexForReviews() uint64 { return cmp.Or(m.feedBegan, m.Index) }
+
+// CanAdvanceReviews tells whether ReviewSessions has work that it can do now.
+func CanAdvanceReviews(r *store.Reader) bool { return r.HasReviewWork() && !isFeedHalfApplied(r) }
+
+func isFeedHalfApplied(r *store.Reader) bool {
+	center, _ := r.Center()
+	return center.Intake.Applying
+}
+
 // beginReview schedules a review of a client's sessions, because some users may have lost access to it.
 func beginReview(tx *store.Tx, m Meta, c iam.Client) {
 	review, pending := tx.Review(c.ID)
 	switch {
 	case !pending && len(tx.IssuedThrough(c.ClientID, iam.ID{}, 1)) > 0:
-		tx.PutReview(iam.Review{Client: c.ID, From: m.Index})
+		tx.PutReview(iam.Review{Client: c.ID, From: m.indexForReviews()})
 	case pending && !review.After.IsZero() && review.Again == 0:
-		review.Again = m.Index
+		review.Again = m.indexForReviews()
 		tx.PutReview(review)
 	}
 }
@@ -60,8 +72,8 @@ func keepPastAccess(tx *store.Tx, m Meta, was iam.PastAccess) {
 	if !tx.Reviewing() {
 		return
 	}
-	if _, kept := tx.AccessAt(was.Kind, was.ID, m.Index-1); !kept { // an import may change a row twice
-		was.Until = m.Index
+	if _, kept := tx.AccessAt(was.Kind, was.ID, m.indexForReviews()-1); !kept { // an import may change a row twice
+		was.Until = m.indexForReviews()
 		tx.PutPastAccess(was)
 	}
 }
@@ -81,6 +93,9 @@ func accessOfClient(c iam.Client) iam.PastAccess {
 // advanceReviews runs one review step, which is enough for a small installation. A command must call it last, because the command's
 // intermediate states are never in effect.
 func advanceReviews(tx *store.Tx, m Meta) {
+	if m.Has(ruleFeedIsOneChange) && isFeedHalfApplied(&tx.Reader) {
+		return
+	}
 	step := reviewStep{tx: tx, m: m, begun: tx.Changed()}
 	for _, review := range tx.Reviews(maxReviewWork) {
 		for more := true; more; {

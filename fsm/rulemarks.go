@@ -55,12 +55,13 @@ func changesNoRuleOrCredential(cmd Command) bool {
 // marking writes the iam.RuleMarks of one command. A rule is marked when it is tightened, and again when it is relaxed: nothing that it
 // refuses was issued in between, and it may have been tightened before command version 5.
 type marking struct {
-	tx     *store.Tx
-	m      Meta
-	before *store.Reader
-	was    factorRules
-	is     factorRules
-	factor bool // a mark about second factors was written
+	tx      *store.Tx
+	m       Meta
+	before  *store.Reader
+	was     factorRules
+	is      factorRules
+	guarded access.GuardedHoldings // before the command
+	factor  bool                   // a mark about second factors was written
 }
 
 // factorRules answers questions about the roles and groups of one state, and reads each of them once.
@@ -88,7 +89,7 @@ func (f factorRules) requiredBy(id iam.ID) bool {
 }
 
 func markRules(tx *store.Tx, m Meta, before *store.Reader, changes []store.Change) {
-	k := &marking{tx: tx, m: m, before: before, was: newFactorRules(before), is: newFactorRules(&tx.Reader)}
+	k := &marking{tx: tx, m: m, before: before, was: newFactorRules(before), is: newFactorRules(&tx.Reader), guarded: access.NewGuardedHoldings(before)}
 	var roles, groups, users, clients []iam.ID
 	for _, c := range changes {
 		switch row := c.Row.(type) {
@@ -125,7 +126,7 @@ func (k *marking) edit(subject iam.ID, change func(*iam.RuleMarks)) {
 	marks := old
 	if change(&marks); !sameRow(old, marks) {
 		k.tx.PutRuleMarks(marks)
-		k.factor = k.factor || marks.FactorMarks != old.FactorMarks
+		k.factor = k.factor || marks.Password != old.Password || marks.KnownDevice != old.KnownDevice
 	}
 }
 
@@ -169,7 +170,6 @@ func (k *marking) markGroup(id iam.ID) {
 	old, _ := k.before.Group(id)
 	g, _ := k.tx.Group(id)
 	k.markHoldings(id, slices.Concat(old.Roles, old.Parents), slices.Concat(g.Roles, g.Parents))
-	addFormerHoldings(k.tx, k.m, id, slices.Concat(iam.Without(old.Roles, g.Roles), iam.Without(old.Parents, g.Parents)))
 	if (lacks(g.Roles, old.Roles) || lacks(g.Parents, old.Parents)) && k.stopsManagingUsers(iam.User{Active: true, Groups: []iam.ID{id}}) {
 		k.markLinkMakers(nil, access.GroupsWithin(k.before, []iam.ID{id}))
 	}
@@ -199,7 +199,9 @@ func (k *marking) stopsManagingUsers(u iam.User) bool {
 }
 
 func (k *marking) bothNow() iam.FactorMarks {
-	return iam.FactorMarks{Password: k.m.Index, KnownDevice: k.m.Index}
+	marks := iam.FactorMarks{Password: k.m.Index, KnownDevice: k.m.Index}
+	k.set(&marks.Guarded, k.m.Has(ruleFormerAccessIsMarked))
+	return marks
 }
 
 // markHoldings updates the marks of a user or group whose roles or groups have changed. The holder inherits the marks of memberships that
@@ -213,6 +215,7 @@ func (k *marking) markHoldings(holder iam.ID, was, is []iam.ID) {
 		for _, id := range lost {
 			marks.FactorMarks = marks.Max(k.was.history.Of(id).After(marks.JoinedAt(id)))
 		}
+		k.set(&marks.Guarded, k.m.Has(ruleFormerAccessIsMarked) && slices.ContainsFunc(lost, k.guarded.Has))
 		marks.Joined = slices.DeleteFunc(slices.Clone(marks.Joined), func(j iam.Joining) bool { return slices.Contains(lost, j.ID) })
 		for _, id := range gained {
 			if k.is.history.Of(id) != (iam.FactorMarks{}) {
@@ -235,7 +238,6 @@ func (k *marking) markUser(id iam.ID) {
 		k.tx.DeleteRuleMarks(id) // the mark about setup links is written again below, in case an import brings the id back
 	} else {
 		k.markHoldings(id, slices.Concat(old.Roles, old.Groups), slices.Concat(u.Roles, u.Groups))
-		k.markFormerHoldingsOfUser(old, u)
 	}
 	if exists && old.FedFactor != u.FedFactor {
 		settings, _ := k.tx.Settings()
@@ -282,6 +284,7 @@ func (k *marking) markClient(id iam.ID) {
 		return
 	}
 	k.completeLockDown(old)
+	k.markFormerUsersOfClient(old, c)
 	if !exists {
 		k.tx.DeleteRuleMarks(id)
 		return
@@ -290,7 +293,6 @@ func (k *marking) markClient(id iam.ID) {
 		scopes := r.ScopeNames(c.Scopes)
 		return c.Active && (iam.Grants(scopes, iam.ScopeAdminUsers) || iam.Grants(scopes, iam.ScopeSupportUsers))
 	}
-	k.markFormerHoldingsOfClient(old, c)
 	k.edit(id, func(marks *iam.RuleMarks) {
 		k.set(&marks.FactorRequired, c.SecondFactor && !old.SecondFactor && k.m.Has(ruleLapsesReachSites))
 		k.set(&marks.KeyBound, old.BoundTokens != c.BoundTokens)

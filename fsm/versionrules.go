@@ -48,11 +48,14 @@ const ruleKeysOutlastDoubt versionRule = 7
 // Applications get logout tokens for swept sessions too, and after their own deletion.
 const ruleLossesAreAnnounced versionRule = 7
 
+// ruleFeedIsOneChange: reviews ignore the states between the steps of a feed.
+const ruleFeedIsOneChange versionRule = 7
+
 // ruleLapsesReachSites: access that a center takes away and gives back between two feeds ends sessions and keys at its sites too.
 const ruleLapsesReachSites versionRule = 7
 
-// ruleFormerHoldingsAreMarked: lost roles and groups are remembered for a later reset of second factors.
-const ruleFormerHoldingsAreMarked versionRule = 7
+// ruleFormerAccessIsMarked: lost access that required a second factor is remembered for a later reset.
+const ruleFormerAccessIsMarked versionRule = 7
 
 // ruleStolenPasswordIsRemembered: off-boarding a locked-down account keeps its last password in the history.
 const ruleStolenPasswordIsRemembered versionRule = 7

@@ -1656,6 +1656,7 @@ var apiDoc = map[string]string{
 	"UserDetails.offboarded_at":              "When the user was last offboarded. A later time than in the previous import removes the user's credentials, roles and groups.",
 	"UserDetails.owning_directory":           "The name of the LDAP provider that checks the account's password.",
 	"UserDetails.previous_hashes":            "The hashes of up to 24 earlier passwords, latest first.",
+	"UserDetails.second_factor_was_required": "Whether a role or an application has required the user's second factor in the past. A reset of the factor then needs a setup code.",
 	"UserDetails.suspended":                  "Whether the user is inactive only because the source has suspended them. The import then suspends the user instead of disabling them.",
 	"UserSession":                            "A session together with its user.",
 	"UserSession.client_id":                  "The application that the session belongs to. Empty if there is none.",

@@ -187,7 +187,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 
 	"without_password": false, "must_change_password": false, "no_password": leftOut{}, "setup_link_expires_at": leftOut{}, "send_email": false,
 	"MembersRequest.until": leftOut{}, "UpdateUserRequest.role_ends": leftOut{}, "ImportUser.memberships": leftOut{},
-	"offboarded_at": leftOut{}, "ClusterSetting.pending": leftOut{},
+	"offboarded_at": leftOut{}, "second_factor_was_required": leftOut{}, "ClusterSetting.pending": leftOut{},
 	"Membership.role": leftOut{}, "Membership.group": "Engineering", "Membership.source": "administrator", "Membership.state": "active", "Membership.provider": leftOut{},
 	"GroupMember.source": "administrator", "GroupMember.state": "active", "GroupMember.provider": leftOut{}, "GroupMember.no_access": leftOut{},
 	"User.expires_at": leftOut{}, "CreateUserRequest.expires_at": leftOut{}, "UpdateUserRequest.expires_at": leftOut{}, "SetupLinkRequest.expires_in": 86400,

@@ -1,46 +1,57 @@
 package access
 
 import (
+	"math"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
 
-// FormerAccess is the access that a person would have if all iam.RuleMarks.FormerHoldings were given back.
-type FormerAccess struct {
-	state        *store.Reader
-	holdings     Holdings
-	roleRequires bool // a second factor
-}
-
-// FormerAccessOf follows a user's present and former groups to their present and former roles and parents.
-func FormerAccessOf(r *store.Reader, u iam.User, alsoHeld ...iam.ID) FormerAccess {
-	everybody := iam.ID{}
-	former := FormerAccess{state: r, holdings: Holdings{everybody: true}}
-	for next := slices.Concat(u.Roles, u.Groups, alsoHeld, r.RuleMarks(u.ID).FormerHoldings); len(next) > 0; next = next[1:] {
-		id := next[0]
-		if former.holdings[id] {
-			continue
-		}
-		former.holdings[id] = true
-		role, _ := r.Role(id)
-		former.roleRequires = former.roleRequires || role.SecondFactor
-		group, _ := r.Group(id)
-		next = append(next, slices.Concat(group.Roles, group.Parents, r.RuleMarks(id).FormerHoldings)...)
+// GuardedFormerAccess tells whether a role or an application has required one of the user's second factors in the past. If the factors
+// are at a site, or were reset already, their age is unknown and every earlier requirement counts.
+func GuardedFormerAccess(r *store.Reader, u iam.User) bool {
+	if !HasFactorToReset(r, u) {
+		return false
 	}
-	return former
-}
-
-// NeedsSecondFactor tells whether a role would require a second factor, or one of the clients would.
-func (f FormerAccess) NeedsSecondFactor(clients []iam.Client) bool {
-	holds := func(id iam.ID) bool { return f.holdings[id] }
-	return f.roleRequires || slices.ContainsFunc(clients, func(c iam.Client) bool {
-		return AsksForSecondFactor(c) && (f.holdings.Opens(&c) || slices.ContainsFunc(f.state.RuleMarks(c.ID).FormerHoldings, holds))
-	})
+	marks := NewFactorHistory(r).ofHolder(u.ID, u.Roles, u.Groups)
+	last := max(marks.Guarded, r.RuleMarks(iam.ID{}).Guarded)
+	if !u.Fed { // only roles move this mark then, and they did so before command version 7 too
+		last = max(last, marks.Password)
+	}
+	factors := r.FactorsOf(u.ID)
+	return last != 0 && (len(factors) == 0 || slices.ContainsFunc(factors, func(f iam.Factor) bool { return f.Index <= last }))
 }
 
 // AsksForSecondFactor tells whether a client requires a second factor, at the sign-in or as a code after the password.
 func AsksForSecondFactor(c iam.Client) bool {
 	return c.SecondFactor || c.Passwords == iam.PasswordsWithCode
+}
+
+// GuardedHoldings finds the roles and groups that give access which requires a second factor. It reads each of them once.
+type GuardedHoldings struct {
+	state *store.Reader
+	known map[iam.ID]bool
+}
+
+// NewGuardedHoldings returns those of a state.
+func NewGuardedHoldings(r *store.Reader) GuardedHoldings {
+	return GuardedHoldings{r, map[iam.ID]bool{}}
+}
+
+// Has tells whether a role or group is among them.
+func (h GuardedHoldings) Has(id iam.ID) bool {
+	guarded, known := h.known[id]
+	if known {
+		return guarded
+	}
+	h.known[id] = false // a feed that is half applied may have a cycle
+	role, _ := h.state.Role(id)
+	group, _ := h.state.Group(id)
+	opensGuardedClient := slices.ContainsFunc(h.state.ClientsNaming(id, math.MaxInt), func(client iam.ID) bool {
+		c, _ := h.state.Client(client)
+		return AsksForSecondFactor(c) && slices.Contains(slices.Concat(c.AllowedRoles, c.AllowedGroups), id)
+	})
+	h.known[id] = role.SecondFactor || opensGuardedClient || slices.ContainsFunc(slices.Concat(group.Roles, group.Parents), h.Has)
+	return h.known[id]
 }

@@ -36,15 +36,16 @@ func clientRequiredFactor(r *store.Reader, client *iam.Client, s Strength, since
 }
 
 // LostByRules returns the last log entry, not before from, at which a change of a group or of the client took the client from a user.
-// It is 0 if there is none. Like Lapsed, it needs a pending iam.Review.
-func LostByRules(r *store.Reader, u iam.User, client *iam.Client, from uint64) (lost uint64) {
+// The Index is 0 if there is none. Like Lapsed, it needs a pending iam.Review.
+func LostByRules(r *store.Reader, u iam.User, client *iam.Client, from uint64) iam.LostApplication {
+	lost := iam.LostApplication{Client: client.ID}
 	for index := from; index != noChange; {
 		before := pastState{state: r, index: index - 1, next: noChange}
 		after := pastState{state: r, index: index, next: noChange}
 		was := before.user(u)
 		isExcluded := !after.opens(after.user(u), client)
 		if isExcluded && before.opens(was, client) && !after.opens(was, client) {
-			lost = index
+			lost.Index = index
 		}
 		index = after.next
 	}

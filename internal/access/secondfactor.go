@@ -52,7 +52,7 @@ func HasFactorToReset(r *store.Reader, u iam.User) bool {
 // ResetNeedsSetupCode tells whether the password alone must not replace the user's second factors. Former access counts too, because
 // it may be given back. It may read all clients, so commands must not call it.
 func ResetNeedsSetupCode(r *store.Reader, u iam.User) bool {
-	return ReliesOnSecondFactor(r, u) || (HasFactorToReset(r, u) && anyPageOfClients(r, FormerAccessOf(r, u).NeedsSecondFactor))
+	return ReliesOnSecondFactor(r, u) || GuardedFormerAccess(r, u)
 }
 
 // ReliesOnSecondFactor tells whether the account requires a second factor, or the user has one and an application of theirs requires it.
@@ -61,16 +61,14 @@ func ReliesOnSecondFactor(r *store.Reader, u iam.User) bool {
 	hadFactor := HasFactorToReset(r, u)
 	u.AwaitsFactor = false
 	standing := StandingOf(Moment{State: r, Now: r.Now(), Version: Latest}, u)
-	return standing.NeedsSecondFactor(nil) || (hadFactor && anyPageOfClients(r, standing.NeedsSecondFactor))
-}
-
-// anyPageOfClients calls matches at least once, even without clients.
-func anyPageOfClients(r *store.Reader, matches func([]iam.Client) bool) bool {
+	if standing.NeedsSecondFactor(nil) {
+		return true
+	}
 	const pageSize = 500
-	for page := r.Clients(iam.ID{}, pageSize); !matches(page); page = r.Clients(page[pageSize-1].ID, pageSize) {
-		if len(page) < pageSize {
-			return false
+	for page := r.Clients(iam.ID{}, pageSize); hadFactor && len(page) > 0; page = r.Clients(page[len(page)-1].ID, pageSize) {
+		if standing.NeedsSecondFactor(page) {
+			return true
 		}
 	}
-	return true
+	return false
 }

@@ -55,6 +55,8 @@ type FeedHead struct {
 
 	// KeysFrom is the center's Epoch.APIKeysFrom, or at least 1, if a restore or a recovery began its epoch. Otherwise it is 0.
 	KeysFrom uint64 `cbor:"1190,keyasint,omitempty"`
+	// RecordsLapses says that the center has command version 7, so that later feeds name everybody who loses an application.
+	RecordsLapses bool `cbor:"1192,keyasint,omitempty"`
 	// PersonalKeysLapsed is the RuleMarks.APIKeys of the center's settings, unless the site has a value of its own for that setting.
 	PersonalKeysLapsed uint64 `cbor:"1191,keyasint,omitempty"`
 }

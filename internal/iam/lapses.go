@@ -1,14 +1,28 @@
 package iam
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A center can take access away and give it back between two feeds. Its rows then look as before, so they carry the log indexes of such
 // lapses. A site acts on those that are later than its previous feed.
 
-// LostApplication is the log index at which a center last noted that a person has lost an application.
+// LostApplication is the log index at which a person last lost an application at a center.
 type LostApplication struct {
 	Client ID     `cbor:"1,keyasint"` // the id of its row
 	Index  uint64 `cbor:"2,keyasint"`
+}
+
+// WithLostApplication returns a copy of the list that has the latest loss of each client. An Index of 0 adds nothing.
+func WithLostApplication(all []LostApplication, lost LostApplication) []LostApplication {
+	all = slices.Clone(all)
+	if i := slices.IndexFunc(all, func(l LostApplication) bool { return l.Client == lost.Client }); i >= 0 {
+		all[i].Index = max(all[i].Index, lost.Index)
+	} else if lost.Index != 0 {
+		all = append(all, lost)
+	}
+	return all
 }
 
 // PersonLapses are the lapses of a fed person.
@@ -50,17 +64,18 @@ func (h FeedHead) KnownUntil(earlier FeedHead) uint64 {
 	return earlier.Mark.Index
 }
 
-// FeedPlace has the fields of an earlier FeedHead that KnownUntil and SharedHistory read.
+// FeedPlace has the fields of an earlier FeedHead that are needed to compare it with a later one.
 type FeedPlace struct {
-	Epoch     uint64    `cbor:"1,keyasint,omitempty"`
-	Index     uint64    `cbor:"2,keyasint,omitempty"`
-	Recipient string    `cbor:"3,keyasint,omitempty"`
-	Restores  []Restore `cbor:"4,keyasint,omitempty"`
+	Epoch         uint64    `cbor:"1,keyasint,omitempty"`
+	Index         uint64    `cbor:"2,keyasint,omitempty"`
+	Recipient     string    `cbor:"3,keyasint,omitempty"`
+	Restores      []Restore `cbor:"4,keyasint,omitempty"`
+	RecordsLapses bool      `cbor:"5,keyasint,omitempty"`
 }
 
 // PlaceInHistory returns the feed's place in the history of its center.
 func (h FeedHead) PlaceInHistory() *FeedPlace {
-	return &FeedPlace{h.Mark.Epoch, h.Mark.Index, h.Recipient, h.Restores}
+	return &FeedPlace{h.Mark.Epoch, h.Mark.Index, h.Recipient, h.Restores, h.RecordsLapses}
 }
 
 // AsHead returns a head at this place.

@@ -22,9 +22,6 @@ type RuleMarks struct {
 	LostProvider bool `cbor:"1180,keyasint,omitempty"`
 	// LostPasskey says that a user without a password has lost a passkey, which explains how they could sign in without a provider.
 	LostPasskey bool `cbor:"1190,keyasint,omitempty"`
-	// FormerHoldings are the last roles and groups that were taken from a user with a second factor, from a group, or from the access
-	// rules of a client that asks for a second factor. The newest is first. The zero ID says that the client was open to everybody.
-	FormerHoldings []ID `cbor:"1192,keyasint,omitempty"`
 	// LostApplications are those that a decision has taken from a user. Only a center records them, for its sites.
 	LostApplications []LostApplication `cbor:"1196,keyasint,omitempty"`
 	// FactorRequired is when a client last began to require a second factor.
@@ -54,11 +51,13 @@ type RuleMarks struct {
 type FactorMarks struct {
 	Password    uint64 `cbor:"2,keyasint,omitempty"` // with the first factor alone
 	KnownDevice uint64 `cbor:"3,keyasint,omitempty"` // with a known device in place of the second factor
+	// Guarded ends nothing. It is when a second factor last guarded access that the subject gave or had; see access.GuardedFormerAccess.
+	Guarded uint64 `cbor:"1198,keyasint,omitempty"`
 }
 
 // Max returns the later of each mark.
 func (f FactorMarks) Max(other FactorMarks) FactorMarks {
-	return FactorMarks{max(f.Password, other.Password), max(f.KnownDevice, other.KnownDevice)}
+	return FactorMarks{max(f.Password, other.Password), max(f.KnownDevice, other.KnownDevice), max(f.Guarded, other.Guarded)}
 }
 
 // After returns the marks that are later than a log index.
@@ -68,6 +67,9 @@ func (f FactorMarks) After(index uint64) FactorMarks {
 	}
 	if f.KnownDevice <= index {
 		f.KnownDevice = 0
+	}
+	if f.Guarded <= index {
+		f.Guarded = 0
 	}
 	return f
 }

@@ -135,8 +135,8 @@ type DormantAccount struct {
 	LockedUntil Time `cbor:"12,keyasint,omitempty"`
 	// AwaitsFactor says that the person still needs a setup code; see User.AwaitsFactor.
 	AwaitsFactor bool `cbor:"850,keyasint,omitempty"`
-	// Holdings are the present and former roles and groups of a person with a second factor; see RuleMarks.FormerHoldings.
-	Holdings []ID `cbor:"1194,keyasint,omitempty"`
+	// Guarded says that a role or an application has required the person's second factor; see FactorMarks.
+	Guarded bool `cbor:"1194,keyasint,omitempty"`
 	// Keys are the person's API keys and device passwords, and KeyMakers say which of them somebody else has created.
 	Keys      []APIKey         `cbor:"1190,keyasint,omitempty"`
 	KeyMakers []MadeCredential `cbor:"1191,keyasint,omitempty"`
@@ -147,6 +147,7 @@ type DormantAccount struct {
 	LockedDown   bool   `cbor:"11,keyasint,omitempty"`
 	// KeysFrom is the log index from which people's keys for the client were valid. 0: none of them returns.
 	KeysFrom       uint64 `cbor:"1192,keyasint,omitempty"`
+	ClientID       string `cbor:"1196,keyasint,omitempty"` // by which keys name the client
 	FactorRequired uint64 `cbor:"1195,keyasint,omitempty"` // as in RuleMarks
 }
 

@@ -68,7 +68,8 @@ func (s *Service) replaceSetupCode(ctx context.Context, t Target, recovery *Reco
 func keepRequiredFactor(r *store.Reader, u iam.User, factor iam.ID) error {
 	all := slices.DeleteFunc(r.FactorsOf(u.ID), func(f iam.Factor) bool { return f.Kind == iam.FactorRecovery })
 	if isLast := len(all) == 1 && all[0].ID == factor; isLast && !access.NeedsSecondFactor(r, u) && access.ReliesOnSecondFactor(r, u) {
-		return iam.Errorf(iam.Conflict, "This is the user's last second factor, and one of their applications requires one. Remove all second factors instead, which gives you a setup code for the user.")
+		return iam.Errorf(iam.Conflict, "This is the user's last second factor, and one of their applications requires one. "+
+			"Remove all second factors instead (keystone user reset-factors), which gives you a setup code for the user.")
 	}
 	return nil
 }

@@ -74,8 +74,6 @@ func journalEntryOf(c store.Change) (e journalEntry, version uint64, matters boo
 		return journalEntry{subject: row.Owner}, 0, true
 	case iam.Withdrawal:
 		return journalEntry{subject: row.Subject}, 0, true
-	case iam.RuleMarks:
-		return journalEntry{subject: row.Subject}, 0, len(row.LostApplications) > 0 // other marks come with a changed row
 	case iam.SiteProfile:
 		return journalEntry{subject: row.ID}, 0, true
 	case iam.Site:

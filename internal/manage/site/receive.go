@@ -104,6 +104,9 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 	}); err != nil || repeated || dryRun {
 		return d, repeated, err
 	}
+	if err := f.finishReviews(ctx); err != nil {
+		return d, false, err
+	}
 	if err := f.restoreBlocks(ctx, o, a.begin.Head.Blocks); err != nil {
 		return d, false, err
 	}
@@ -118,6 +121,7 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 	}
 	if !state.SinceVersion(f.State, iam.SuspensionsSince, true) {
 		a.begin.Head.KeysFrom = 0
+		a.begin.Head.RecordsLapses = false
 		a.begin.Head.PersonalKeysLapsed = 0
 	}
 	o.RequestID, a.begin.Upload = iam.ID{}, iam.NewID()
@@ -197,6 +201,22 @@ func (f *Follower) finishFeed(ctx context.Context) error {
 			return err
 		}
 		if _, err := f.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.AdvanceFeed{}); err != nil {
+			return err
+		}
+	}
+}
+
+// finishReviews comes before a feed, because a client that is removed during its review can't keep any keys dormant.
+func (f *Follower) finishReviews(ctx context.Context) error {
+	for {
+		pending := false
+		if err := f.State.Read(func(r *store.Reader) error {
+			pending = fsm.CanAdvanceReviews(r)
+			return nil
+		}); err != nil || !pending {
+			return err
+		}
+		if _, err := f.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.ReviewSessions{}); err != nil {
 			return err
 		}
 	}

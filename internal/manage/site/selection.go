@@ -29,8 +29,8 @@ type selection struct {
 	roles, groups idSet
 	portable      map[iam.ID]iam.ID // the ids of iam.SharedRoles in feeds
 	holdings      map[string]holding
-	factorHistory *access.FactorHistory
-	adminGroups   idSet // nil until describeAdministrator needs them
+	lapses        *lapseReader // nil until describeLapses needs it
+	adminGroups   idSet        // nil until describeAdministrator needs them
 }
 
 type idSet map[iam.ID]bool
@@ -58,7 +58,7 @@ func selectionRules(r *store.Reader, site iam.Site) *selection {
 	epoch, _ := r.Epoch()
 	s := &selection{
 		r: r, site: site, epoch: epoch.Base().Number, attributes: map[string]bool{}, portable: map[iam.ID]iam.ID{}, holdings: map[string]holding{},
-		selecting: idSet{}, relevant: idSet{}, roles: idSet{}, groups: idSet{}, factorHistory: access.NewFactorHistory(r),
+		selecting: idSet{}, relevant: idSet{}, roles: idSet{}, groups: idSet{},
 	}
 	if !site.Retired() {
 		s.selectingGroups = append(access.GroupsWithin(r, site.Groups), access.GroupsGiving(r, site.Roles...)...)
@@ -199,7 +199,9 @@ func (s *selection) eachPerson(travels func(iam.ID, *iam.FedUser), stays func(ia
 		case h.administers:
 			stays(u)
 		default:
-			travels(id, s.describePerson(u, h))
+			row := s.describePerson(u, h)
+			s.describeLapses(given, row)
+			travels(id, row)
 		}
 	}
 }
@@ -231,7 +233,6 @@ func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 		}
 	}
 	s.describeEnds(u, row)
-	s.describeLapses(u, row)
 	s.describeAdministrator(u, row)
 	row.Profile.Bio = ""
 	maps.DeleteFunc(row.Profile.Attributes, func(name, _ string) bool {
@@ -251,15 +252,6 @@ func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 		}
 	}
 	return row
-}
-
-func (s *selection) describeLapses(u iam.User, row *iam.FedUser) {
-	row.Lapses.Password = s.factorHistory.OfUser(u).Password
-	for _, lost := range s.r.RuleMarks(u.ID).LostApplications {
-		if slices.Contains(s.site.Clients, lost.Client) {
-			row.Lapses.Applications = append(row.Lapses.Applications, lost)
-		}
-	}
 }
 
 // isStrongHash tells whether a hash may travel: Argon2id, or bcrypt with a cost of 10 or more. It does not ask the hashing policy, or

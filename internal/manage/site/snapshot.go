@@ -88,7 +88,7 @@ func (s *snapshot) describe(r *store.Reader, people int) {
 		Site: s.site.ID, Name: s.site.Name, Mark: iam.FeedMark{Epoch: epoch.Number, Index: r.Index()}, List: s.list.digest(),
 		People: people, Retired: s.site.Retired(), CenterURL: settings.Provider(), Recipient: s.source.Recipient, Restores: s.source.Restores,
 		Passwords: settings.Passwords, PasskeyDomain: settings.PasskeyDomain(), DisabledAccounts: r.SiteStatus(s.site.ID).DisabledAccounts, Security: settings.Security(),
-		Posix: settings.Posix,
+		Posix: settings.Posix, RecordsLapses: r.ActiveCommands() >= iam.SuspensionsSince,
 	}
 	if _, hasOwnValue := s.site.Settings["KEYSTONE_PERSONAL_API_KEYS"]; !hasOwnValue {
 		s.head.PersonalKeysLapsed = r.RuleMarks(iam.ID{}).APIKeys

@@ -2,8 +2,9 @@ package leader
 
 import (
 	"cmp"
-	"maps"
+	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -12,19 +13,25 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// holdingSearch finds the iam.RuleMarks.FormerHoldings of earlier releases in their audit log.
+// holdingSearch finds the iam.FactorMarks.Guarded of earlier releases in their audit log.
 type holdingSearch struct {
-	found map[fsm.FormerHolding]uint64 // with the sequence number of the entry
+	losses []auditedLoss // oldest first
 
 	// What the log has shown of clients so far.
 	created, restricted, asksForFactor map[iam.ID]bool
 }
 
-func newHoldingSearch() holdingSearch {
-	return holdingSearch{map[fsm.FormerHolding]uint64{}, map[iam.ID]bool{}, map[iam.ID]bool{}, map[iam.ID]bool{}}
+// auditedLoss says that a user or group has lost a role or group. If lost is zero, the subject has lost a client that asks for a factor.
+type auditedLoss struct {
+	subject, lost iam.ID
+	at            iam.Time
 }
 
-func (h holdingSearch) noteEntry(r *store.Reader, e iam.AuditEntry) {
+func newHoldingSearch() holdingSearch {
+	return holdingSearch{nil, map[iam.ID]bool{}, map[iam.ID]bool{}, map[iam.ID]bool{}}
+}
+
+func (h *holdingSearch) noteEntry(r *store.Reader, e iam.AuditEntry) {
 	target, _ := iam.ParseID(e.Target)
 	switch e.Type {
 	case "user.roles_changed", "user.groups_changed":
@@ -41,7 +48,7 @@ func (h holdingSearch) noteEntry(r *store.Reader, e iam.AuditEntry) {
 	}
 }
 
-func (h holdingSearch) noteClientEntry(r *store.Reader, client iam.ID, e iam.AuditEntry) {
+func (h *holdingSearch) noteClientEntry(r *store.Reader, client iam.ID, e iam.AuditEntry) {
 	switch e.Type {
 	case "client.created":
 		h.created[client] = true
@@ -52,24 +59,33 @@ func (h holdingSearch) noteClientEntry(r *store.Reader, client iam.ID, e iam.Aud
 	case "client.allowed_roles_changed", "client.allowed_groups_changed":
 		wasOpenToAll := h.created[client] && !h.restricted[client]
 		if wasOpenToAll && h.asksForFactor[client] {
-			h.found[fsm.FormerHolding{Subject: client}] = e.Sequence
+			h.losses = append(h.losses, auditedLoss{at: e.At})
 		}
 		h.restricted[client] = true
-		h.noteRemoved(r, client, e)
+		for _, id := range removedHoldings(r, e) {
+			h.losses = append(h.losses, auditedLoss{subject: id, at: e.At})
+		}
 	}
 }
 
-// noteRemoved reads a reason such as "+Sales -IT - Network -Staff". A name can contain " -" itself, so it tries every run of parts.
-func (h holdingSearch) noteRemoved(r *store.Reader, subject iam.ID, e iam.AuditEntry) {
+func (h *holdingSearch) noteRemoved(r *store.Reader, subject iam.ID, e iam.AuditEntry) {
+	for _, id := range removedHoldings(r, e) {
+		h.losses = append(h.losses, auditedLoss{subject, id, e.At})
+	}
+}
+
+// removedHoldings reads a reason such as "+Sales -IT - Network -Staff". A name can contain " -" itself, so it tries every run of parts.
+func removedHoldings(r *store.Reader, e iam.AuditEntry) (removed []iam.ID) {
 	const mostParts = 8 // of one name
 	parts := strings.Split(" "+strings.TrimSuffix(e.Reason, " ..."), " -")[1:]
 	for first := range parts {
 		for end := first + 1; end <= min(len(parts), first+mostParts); end++ {
 			if id, exists := holdingNamed(r, e.Type, strings.Join(parts[first:end], " -")); exists {
-				h.found[fsm.FormerHolding{Subject: subject, Lost: id}] = e.Sequence
+				removed = append(removed, id)
 			}
 		}
 	}
+	return removed
 }
 
 func holdingNamed(r *store.Reader, entryType, name string) (iam.ID, bool) {
@@ -81,6 +97,34 @@ func holdingNamed(r *store.Reader, entryType, name string) (iam.ID, bool) {
 	return group.ID, exists
 }
 
-func (h holdingSearch) oldestFirst() []fsm.FormerHolding {
-	return slices.SortedFunc(maps.Keys(h.found), func(a, b fsm.FormerHolding) int { return cmp.Compare(h.found[a], h.found[b]) })
+// guardedSubjects goes back in time, because a group may have lost the access only after somebody had left it.
+func (h *holdingSearch) guardedSubjects(r *store.Reader) (all []fsm.GuardedSubject) {
+	if len(h.losses) == 0 {
+		return nil
+	}
+	guardedNow := access.NewGuardedHoldings(r)
+	lastFactorAt := factorIndexByTime(r)
+	found := map[iam.ID]bool{}
+	for _, loss := range slices.Backward(h.losses) {
+		wasGuarded := loss.lost.IsZero() || found[loss.lost] || guardedNow.Has(loss.lost)
+		if wasGuarded && !found[loss.subject] {
+			found[loss.subject] = true
+			all = append(all, fsm.GuardedSubject{Subject: loss.subject, Until: lastFactorAt(loss.at)})
+		}
+	}
+	return all
+}
+
+// factorIndexByTime returns a function that gives the highest log index of the factors that existed at a time, or at least 1.
+// Audit entries have no log index of their own.
+func factorIndexByTime(r *store.Reader) func(iam.Time) uint64 {
+	factors := append(r.SomeFactors(math.MaxInt32), iam.Factor{Index: 1, CreatedAt: math.MinInt64})
+	slices.SortFunc(factors, func(a, b iam.Factor) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
+	for i := 1; i < len(factors); i++ {
+		factors[i].Index = max(factors[i].Index, factors[i-1].Index)
+	}
+	return func(at iam.Time) uint64 {
+		later := sort.Search(len(factors), func(i int) bool { return factors[i].CreatedAt > at })
+		return factors[later-1].Index
+	}
 }

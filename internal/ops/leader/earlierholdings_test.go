@@ -2,6 +2,7 @@ package leader_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -54,10 +55,16 @@ func TestFormerAccessNeedsSetupCode(t *testing.T) {
 				r.team = org.Group(r.team)
 				r.client = org.Client(r.client)
 			}
+			org.Advance(iam.Time(time.Minute.Microseconds()))
+			newcomer := org.User(iam.User{Username: "grace", Groups: []iam.ID{r.team.ID}})
+			org.AddAuthenticatorApp(newcomer)
 			if beforeUpgrade {
 				round(build(t, org.State, org.Sealer))
 			}
 			org.Read(func(m access.Moment) {
+				if access.ResetNeedsSetupCode(m.State, newcomer) {
+					t.Errorf("%s, before the upgrade: %t. A newcomer needs a setup code", name, beforeUpgrade)
+				}
 				if got := access.ResetNeedsSetupCode(m.State, r.user); got != c.needsCode {
 					t.Errorf("%s, before the upgrade: %t. A reset needs a setup code: %t", name, beforeUpgrade, got)
 				}

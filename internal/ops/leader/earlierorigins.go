@@ -126,8 +126,8 @@ func (o *originSearch) commands(r *store.Reader) (all []fsm.Command) {
 	for some := range slices.Chunk(clients, fsm.MaxAuditedOrigins) {
 		all = append(all, &fsm.AdoptAuditedOrigins{RevivedSecret: some})
 	}
-	for some := range slices.Chunk(o.holdings.oldestFirst(), fsm.MaxAuditedOrigins) {
-		all = append(all, &fsm.AdoptAuditedOrigins{FormerHoldings: some})
+	for some := range slices.Chunk(o.holdings.guardedSubjects(r), fsm.MaxAuditedOrigins) {
+		all = append(all, &fsm.AdoptAuditedOrigins{Guarded: some})
 	}
 	if len(all) > 0 || o.long {
 		all = append(all, &fsm.AdoptAuditedOrigins{Done: true})

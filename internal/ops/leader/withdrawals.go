@@ -9,7 +9,7 @@ import (
 
 // reviewSessions ends the remaining sessions of people who have lost an application.
 func (s *Jobs) reviewSessions(ctx context.Context) error {
-	return s.repeatWhile(ctx, (*store.Reader).HasReviewWork, &fsm.ReviewSessions{})
+	return s.repeatWhile(ctx, fsm.CanAdvanceReviews, &fsm.ReviewSessions{})
 }
 
 // repeatWhile proposes a command while there is work for it, at most expireSteps times.

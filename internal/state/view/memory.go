@@ -116,6 +116,10 @@ func (m *memory) take(row any, deleted bool) (rebuild bool) {
 		}
 	case iam.Role, iam.Scope, iam.Group, iam.Provider:
 		m.rights.general.Add(1)
+	case iam.RuleMarks:
+		if r.Subject.IsZero() { // a feed can move these without changing the settings
+			m.rights.general.Add(1)
+		}
 	case iam.FeedTerm:
 		m.takeFeedTerm(r)
 	case iam.Key:

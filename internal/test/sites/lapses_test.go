@@ -3,6 +3,7 @@ package sites_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -63,10 +64,14 @@ func shipSelects(group string) lapseStep {
 	return func(l lapseTrial) { l.change(l.ship, api.SiteSpec{Groups: list(group), DropPeople: true}) }
 }
 
+func shipGets(clients ...string) lapseStep {
+	return func(l lapseTrial) { l.change(l.ship, api.SiteSpec{Clients: list(clients...)}) }
+}
+
 func feedArrives(l lapseTrial) { l.carry(l.ship) }
 
 func (l lapseTrial) restoreAccess() {
-	l.run(joins("day"), logAllows("watch", "night"), dayInside("watch"), dayGives(), leaves("night"), shipSelects("crew"), feedArrives)
+	l.run(joins("day"), logAllows("watch", "night"), dayInside("watch"), dayGives(), leaves("night"), shipSelects("crew"), shipGets("log"), feedArrives)
 }
 
 // keysAfter tells whether a key at the center and one at the site work once the steps are undone.
@@ -74,6 +79,9 @@ func (l lapseTrial) keysAfter(steps ...lapseStep) (atCenter, atSite bool) {
 	request := api.APIKeyRequest{Name: "script", Application: "log"}
 	centerKey := must(l.admin().CreateAPIKey(l.t.Context(), keyOf("mira"), request))(l.t).Key
 	siteKey := must(l.ship.admin().CreateAPIKey(l.t.Context(), keyOf("mira"), request))(l.t).Key
+	if !l.active(centerKey) || !l.ship.active(siteKey) { // which also fills the caches
+		l.t.Fatal("a new key does not work")
+	}
 	l.run(steps...)
 	l.restoreAccess()
 	atCenter = l.active(centerKey)
@@ -131,10 +139,20 @@ func TestAccessTakenAndGivenBackBetweenFeeds(t *testing.T) {
 		if c.works {
 			continue
 		}
-		whileAway := append(append(steps{shipSelects("nobody"), feedArrives}, c.steps...), feedArrives)
-		if _, atSite := l.keysAfter(whileAway...); atSite {
-			t.Errorf("%s, while the site did not have the person: the key works", c.name)
+		for absence, before := range map[string]steps{
+			"the person was dormant": {shipSelects("nobody"), feedArrives},
+			"the client was dormant": {shipGets(), feedArrives},
+		} {
+			if _, atSite := l.keysAfter(slices.Concat(before, c.steps, steps{feedArrives})...); atSite {
+				t.Errorf("%s, while %s: the key works", c.name, absence)
+			}
 		}
+	}
+	if _, atSite := l.keysAfter(shipGets(), dayInside()); atSite {
+		t.Error("a loss was forgotten, because the client was briefly not selected")
+	}
+	if _, atSite := l.keysAfter(shipGets(), feedArrives, logAllows("watch")); !atSite {
+		t.Error("another group's loss has ended a key for a dormant client")
 	}
 	if _, atSite := l.keysAfter(shipSelects("nobody"), feedArrives); !atSite {
 		t.Error("earlier lapses have ended a dormant key")

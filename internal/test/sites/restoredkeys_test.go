@@ -62,9 +62,6 @@ func TestDormantKeysOutlastARestoreOfTheCenter(t *testing.T) {
 		l.restore(backup)
 		must(l.admin().ResumeSite(ctx, "ship7"))(t)
 	}
-	shipGets := func(clients ...string) lapseStep {
-		return func(l lapseTrial) { l.change(l.ship, api.SiteSpec{Clients: list(clients...), DropPeople: true}) }
-	}
 	revokeAll := func(l lapseTrial) { must(l.admin().RevokeAll(ctx, "a leak"))(t) }
 	noPerson, noClient := shipSelects("nobody"), shipGets()
 	type steps []lapseStep
@@ -81,7 +78,7 @@ func TestDormantKeysOutlastARestoreOfTheCenter(t *testing.T) {
 		{"the restore brings both back", steps{backUp, noPerson, noClient, feedArrives, restore}, true},
 	} {
 		key := must(l.ship.admin().CreateAPIKey(ctx, keyOf("mira"), api.APIKeyRequest{Name: c.name, Application: "log"}))(t).Key
-		l.run(append(c.steps, shipGets("log"))...)
+		l.run(c.steps...)
 		l.restoreAccess()
 		if l.ship.user("mira").Blocked {
 			must(l.ship.admin().UnblockUser(ctx, "mira"))(t)

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -68,11 +69,15 @@ func userRemoveFactorCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		summary := "Removed the second factor %s of %s."
+		summary := fmt.Sprintf("Removed the second factor %s of %s.", id, ref)
 		if user, err := c.User(ctx, ref); err == nil && user.NeedsSetupCode { // the removal has succeeded in any case
-			summary += "\nThis person needs a setup code before they can sign in again. Create one with \"keystone user setup-code\"."
+			advice := "This person needs a setup code before they can sign in again. Create one with: keystone user setup-code " + user.ID
+			summary += "\n" + advice
+			if !cli.AtTerminal(cmd) {
+				cmd.PrintErrln(advice)
+			}
 		}
-		if cli.Summarize(cmd, summary, id, ref) {
+		if cli.Summarize(cmd, "%s", summary) {
 			return nil
 		}
 		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"factor removed", id}})
