@@ -16,6 +16,8 @@ import (
 // holdingSearch finds the iam.FactorMarks.Guarded of earlier releases in their audit log.
 type holdingSearch struct {
 	losses []auditedLoss // oldest first
+	// signedIn is when users last signed in to a client that asks for a factor. That covers losses which the log doesn't show.
+	signedIn map[iam.ID]iam.Time
 
 	// What the log has shown of clients so far.
 	created, restricted, asksForFactor map[iam.ID]bool
@@ -28,7 +30,12 @@ type auditedLoss struct {
 }
 
 func newHoldingSearch() holdingSearch {
-	return holdingSearch{nil, map[iam.ID]bool{}, map[iam.ID]bool{}, map[iam.ID]bool{}}
+	return holdingSearch{
+		signedIn:      map[iam.ID]iam.Time{},
+		created:       map[iam.ID]bool{},
+		restricted:    map[iam.ID]bool{},
+		asksForFactor: map[iam.ID]bool{},
+	}
 }
 
 func (h *holdingSearch) noteEntry(r *store.Reader, e iam.AuditEntry) {
@@ -37,6 +44,10 @@ func (h *holdingSearch) noteEntry(r *store.Reader, e iam.AuditEntry) {
 	case "user.roles_changed", "user.groups_changed":
 		if u, exists := r.User(target); exists && access.HasFactorToReset(r, u) {
 			h.noteRemoved(r, target, e)
+		}
+	case fsm.SignedInWithoutSession, "session.started":
+		if c, _ := r.ClientByClientID(e.Notes.Client); access.AsksForSecondFactor(c) && access.HasSecondFactor(r, target) {
+			h.signedIn[target] = e.At
 		}
 	case "group.roles_changed", "group.parents_changed":
 		h.noteRemoved(r, target, e)
@@ -99,11 +110,14 @@ func holdingNamed(r *store.Reader, entryType, name string) (iam.ID, bool) {
 
 // guardedSubjects goes back in time, because a group may have lost the access only after somebody had left it.
 func (h *holdingSearch) guardedSubjects(r *store.Reader) (all []fsm.GuardedSubject) {
-	if len(h.losses) == 0 {
+	if len(h.losses)+len(h.signedIn) == 0 {
 		return nil
 	}
 	guardedNow := access.NewGuardedHoldings(r)
 	lastFactorAt := factorIndexByTime(r)
+	for user, at := range h.signedIn {
+		all = append(all, fsm.GuardedSubject{Subject: user, Until: lastFactorAt(at)})
+	}
 	found := map[iam.ID]bool{}
 	for _, loss := range slices.Backward(h.losses) {
 		wasGuarded := loss.lost.IsZero() || found[loss.lost] || guardedNow.Has(loss.lost)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testorg"
@@ -70,5 +71,26 @@ func TestFormerAccessNeedsSetupCode(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestSignInBeforeTheUpgradeShowsFormerAccess(t *testing.T) {
+	for client, want := range map[string]bool{"switch": true, "wiki": false} {
+		org := testorg.New(t)
+		writeDirectly(t, org, func(tx *store.Tx) { tx.Meta.Needs = 6 })
+		network := org.Group(iam.Group{Name: "Network"})
+		org.Client(iam.Client{ClientID: "switch", AccessRules: iam.AccessRules{SecondFactor: true, AllowedGroups: []iam.ID{network.ID}}})
+		org.Client(iam.Client{ClientID: "wiki"})
+		u := org.User(iam.User{Username: "ada"})
+		org.AddAuthenticatorApp(u)
+		signIn := iam.AuditEntry{At: org.Now(), Type: "login.succeeded", Target: u.ID.String(), Result: iam.AuditSuccess}
+		signIn.Notes.Client = client
+		org.Must(t, &fsm.RecordAudit{Entries: []iam.AuditEntry{signIn}})
+		round(build(t, org.State, org.Sealer))
+		org.Read(func(m access.Moment) {
+			if got := access.ResetNeedsSetupCode(m.State, u); got != want {
+				t.Errorf("after a sign-in to %s, a reset needs a setup code: %t", client, got)
+			}
+		})
 	}
 }
