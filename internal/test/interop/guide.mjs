@@ -1,6 +1,7 @@
 // Reads guides, and starts what they show: creates the files of a section and runs its commands, as a reader does.
 import { execFileSync, spawn } from 'node:child_process'
 import fs from 'node:fs'
+import net from 'node:net'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -56,7 +57,19 @@ export async function start(app) {
 export async function stop(app) {
   if (app.process?.exitCode !== null) return
   process.kill(-app.process.pid)
-  await until('the app ends', 30, () => fetch(app.url).then(() => false, () => true))
+  await until(`${app.name} ends`, 30, () => refusesConnections(app.port))
+}
+
+// refusesConnections avoids fetch, which reuses its connection. A server that shuts down gracefully waits while that one is in use.
+function refusesConnections(port) {
+  return new Promise((resolve) => {
+    const socket = net.connect(port, 'localhost')
+    socket.on('error', () => resolve(true))
+    socket.on('connect', () => {
+      socket.destroy()
+      resolve(false)
+    })
+  })
 }
 
 // attempt takes a step with each app for which all steps before have worked.
