@@ -92,6 +92,16 @@ func (s *staff) wantProviderTest(when string, works bool) {
 func isSuspended(u iam.User, _ iam.Link) bool   { return u.Suspended() }
 func isInDirectory(u iam.User, l iam.Link) bool { return !u.LeftDirectory && l.Answered != 0 }
 
+func TestNewLeaderChecksDirectoriesAtOnce(t *testing.T) {
+	testcluster.InParallel(t)
+	s := newStaff(t, 1, time.Hour)
+	s.hide(s.dn(), true)
+	s.must(s.operator.TransferLeadership(t.Context(), ""))
+	s.WaitReady()
+	s.awaitRound(isSuspended)
+	s.wantBinds("after the election", false)
+}
+
 func TestDirectoryMistakesAreUndone(t *testing.T) {
 	testcluster.InParallel(t)
 	s := newStaff(t, 1, 200*time.Millisecond)
