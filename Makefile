@@ -140,6 +140,11 @@ test-race: need-cc need-postgres need-slapd ## Run the tests of concurrent code,
 	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m $(RACE_WHOLE)
 	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
 
+# Fills Go's build cache for test-race, without linking or running anything.
+.PHONY: compile-race
+compile-race: need-cc
+	@CGO_ENABLED=1 go list -export -test -tags $(TAGS) $(RACE_FLAGS) $$($(SUITES) race-folders) $(RACE_WHOLE) $(RACE_QUICK) >/dev/null
+
 test-race-all: need-cc need-postgres need-slapd ## Run nearly all Go tests with the race detector, before a release (an hour)
 	@$(RACE_TEST) -p $(PROCESSORS) -timeout 70m -skip $(TABLE_TESTS) $(IN_ONE_PROCESS)
 	@$(RACE_TEST) -p $(PACKAGES) -timeout 70m -skip $(TABLE_TESTS)'|'$(COST_TESTS) $(filter-out $(IN_ONE_PROCESS),$(CONCURRENT))

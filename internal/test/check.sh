@@ -24,8 +24,8 @@ stages() {
 # Nothing passes through the pipe. Unlike a job in the background, both of its sides end with Ctrl-C.
 side_by_side() {
   # shellcheck disable=SC2086 # lists of words
-  (export FIRST_PORT=17000 && stages $1) >"$work/held" 2>&1 |
-    (export FIRST_PORT=18000 && stages $2) </dev/null
+  (export FIRST_PORT=17000 INTEROP_PORTS=30000-30999 && stages $1) >"$work/held" 2>&1 |
+    (export FIRST_PORT=18000 INTEROP_PORTS=31000-32767 && stages $2) </dev/null
   cat "$work/held"
 }
 
@@ -33,13 +33,13 @@ long_stages() {
   side_by_side test-disk test-slow
   stages test-race
   # These stages wait half of the time, for a browser or a download.
-  side_by_side 'check-pages check-console' 'check-artifacts check-login check-sdks'
+  side_by_side 'check-login check-pages check-console' 'check-artifacts check-sdks'
 }
 
 # The quick tests come before the tools are installed, because they must need only Go.
 stages test need-tools check-types
-# The linters have no deadlines, so they use the processor while the tests wait.
-(niceness=19 && stages lint check-deploy) >"$work/linted" 2>&1 | long_stages </dev/null
+# The linters and the compiler have no deadlines, so they use the processor while the tests wait.
+(niceness=19 && stages lint check-deploy compile-race) >"$work/linted" 2>&1 | long_stages </dev/null
 cat "$work/linted"
 
 printf '\nThe slowest tests:\n'
