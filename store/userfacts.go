@@ -37,7 +37,7 @@ func (f *userFacts) appendText(text []byte) []byte {
 	if all < 0x80 && !slices.Contains(text[begin:], '\'') {
 		return text
 	}
-	return append(text[:begin], search.Fold(string(text[begin:]))...)
+	return append(text[:begin], search.Spellings(string(text[begin:]))...)
 }
 
 // lower is the lower case of ASCII letters, and every other byte itself.

@@ -69,7 +69,7 @@ func TestFindUsers(t *testing.T) {
 	compare := func() {
 		t.Helper()
 		filters := []UserFilter{{}, {Active: &yes}, {Verified: &no}, {Locked: &yes, Now: 1}, {Role: id(2)}, {Text: "ann", Active: &no}, {Text: "user", Role: id(1), Locked: &no}}
-		for _, text := range []string{"ann", "user1", "a", "gr\u00f6\u00df", "kelvin", "n b", "bo ann", "grosse user1", "key1", "key", "@", "nobody"} {
+		for _, text := range []string{"ann", "user1", "a", "gr\u00f6\u00df", "kelvin", "n b", "bo ann", "grosse user1", "groesse", "user1 groesse", "key1", "key", "@", "nobody"} {
 			filters = append(filters, UserFilter{Text: text})
 		}
 		for _, f := range filters {

@@ -20,6 +20,19 @@ func Fold(text string) string {
 	return norm.NFC.String(plainLetters.Replace(strings.Map(dropAccent, lower)))
 }
 
+// letterPairs writes German and Nordic letters as passports and email addresses do.
+var letterPairs = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue", "å", "aa", "ø", "oe")
+
+// Spellings returns the folded spellings by which a text is found, one on each line: "muller" and "mueller" for Müller.
+func Spellings(text string) string {
+	lower := strings.ToLower(norm.NFC.String(text))
+	paired := letterPairs.Replace(lower)
+	if paired == lower {
+		return Fold(text)
+	}
+	return Fold(text) + "\n" + Fold(paired)
+}
+
 // dropAccent keeps the marks of scripts such as Devanagari and Thai, where they are vowels.
 func dropAccent(r rune) rune {
 	isAccent := r >= '\u0300' && r <= '\u036f'
@@ -58,7 +71,7 @@ func Matches(query string, texts ...string) bool {
 	if query == "" {
 		return true
 	}
-	folded := Fold(strings.Join(texts, "\n"))
+	folded := Spellings(strings.Join(texts, "\n"))
 	for _, word := range Words(query) {
 		if !strings.Contains(folded, word) {
 			return false
