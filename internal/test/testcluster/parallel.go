@@ -20,7 +20,7 @@ func InParallel(t *testing.T) {
 }
 
 // WithSteadyLeader keeps a short stall of a busy machine from causing an election. It delays the first election by some seconds, so
-// use it for long tests, and only if they stop or cut off no node.
+// use it for tests that are long or send bursts of requests, and never for tests of failover.
 func WithSteadyLeader(c *node.Config) {
 	const slack = 3 * time.Second
 	c.Timings.Heartbeat = slack

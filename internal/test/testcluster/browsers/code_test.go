@@ -19,7 +19,7 @@ import (
 // answered.
 func TestCodeAmongMany(t *testing.T) {
 	testcluster.InParallel(t)
-	c := testcluster.StartProvider(t)
+	c := testcluster.StartProvider(t, testcluster.WithSteadyLeader)
 	c.CreateUser("alice")
 	app := testcluster.NewApplication(t, c, nil)
 	b := testcluster.NewBrowser(t, c).Open(app.Request()).LogIn("alice")

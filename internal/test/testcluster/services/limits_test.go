@@ -29,7 +29,10 @@ func perHour(c *node.Config, count int64) {
 }
 
 func limited(t *testing.T, count int64) *testcluster.Cluster {
-	return testcluster.StartWith(t, 3, func(c *node.Config) { perHour(c, count) })
+	return testcluster.StartWith(t, 3, func(c *node.Config) {
+		testcluster.WithSteadyLeader(c) // the bursts of requests share a process with the nodes
+		perHour(c, count)
+	})
 }
 
 // profiles asks for a profile so often, spread over the nodes, and counts how many are answered.
