@@ -31,7 +31,9 @@ func TestMachinesLookAfterThemselves(t *testing.T) {
 
 func correctTheTime(r *rack) {
 	a := r.machines[0]
-	a.awaitOutput("doctor", "keystone cluster set-time")
+	for _, m := range r.machines { // the command needs a majority, and the others may still be booting
+		m.awaitOutput("doctor", "keystone cluster set-time")
+	}
 	for i, shift := range []time.Duration{0, time.Minute} {
 		r.machines[i].run("cluster set-time --yes " + time.Now().Add(shift).Format(time.RFC3339Nano))
 		r.awaitClocks(shift)
