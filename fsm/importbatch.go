@@ -47,6 +47,8 @@ type ImportBatch struct {
 	WithholdGains bool `cbor:"1540,keyasint,omitempty" since:"8"`
 	// TrustPasswords exempts changed passwords from WithholdGains; see takesNewPassword.
 	TrustPasswords bool `cbor:"1543,keyasint,omitempty" since:"8"`
+	// OnlyCredentials says that the rows are incomplete; see takeOnlyCredentials.
+	OnlyCredentials bool `cbor:"1545,keyasint,omitempty" since:"8"`
 	// Sync, ConfirmedCopy and Restrictions change those fields of iam.Import.
 	Sync          *iam.ImportSync `cbor:"1541,keyasint,omitempty" since:"8"`
 	ConfirmedCopy string          `cbor:"1542,keyasint,omitempty" since:"8"`
@@ -287,6 +289,10 @@ type importing struct {
 func (b *importing) take() error {
 	for _, key := range b.batch.Deleted {
 		b.delete(key)
+	}
+	if b.batch.OnlyCredentials {
+		b.takeOnlyCredentials()
+		return nil
 	}
 	if b.batch.WithholdGains {
 		b.takeOnlyLosses()

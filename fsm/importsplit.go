@@ -17,6 +17,7 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 		parts[len(parts)-1].ExactRoles = c.ExactRoles
 		parts[len(parts)-1].WithholdGains = c.WithholdGains
 		parts[len(parts)-1].TrustPasswords = c.TrustPasswords
+		parts[len(parts)-1].OnlyCredentials = c.OnlyCredentials
 	}
 	begin()
 	next := func(row []byte) *ImportBatch {

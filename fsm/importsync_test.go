@@ -58,3 +58,43 @@ func TestChangedPasswordWhileGainsAreWithheld(t *testing.T) {
 		})
 	}
 }
+
+func TestIncompleteRowChangesOnlyCredentials(t *testing.T) {
+	for _, c := range []struct {
+		trusted                bool
+		before, username, want string
+	}{
+		{true, "old", "cat", "new"},
+		{false, "old", "cat", iam.WithheldHash},
+		{true, "old", "successor", iam.WithheldHash},
+		{true, iam.UnusableHash, "cat", iam.UnusableHash},
+	} {
+		m := peopled(t)
+		s := importInto(m)
+		whole := func(hash string) ImportBatch {
+			b := people(theirs(3, "cat", hash))
+			b.Clients = []ImportedClient{tool(2, "tool", hash)}
+			return b
+		}
+		want := func(password, secret string, lock iam.Time) {
+			m.view(func(r *store.Reader) {
+				u, _ := r.User(id('u', 3))
+				client, _ := r.ClientByClientID("tool")
+				if u.PasswordHash != password || client.SecretHash != secret || u.LockedUntil != lock || u.Username != "cat" || u.Email == "" {
+					t.Errorf("%+v: the secret is %s, and the user %+v", c, client.SecretHash, u)
+				}
+			})
+		}
+		s.bring(whole(c.before))
+		part := whole("new")
+		part.OnlyCredentials = true
+		part.TrustPasswords = c.trusted
+		part.Users[0].User.Username = c.username
+		part.Users[0].User.Email = ""
+		part.Users[0].User.LockedUntil = iam.LockedByAdministrator
+		s.bring(part)
+		want(c.want, iam.WithheldHash, iam.LockedByAdministrator)
+		s.bring(whole("new"))
+		want("new", "new", 0)
+	}
+}

@@ -36,7 +36,8 @@ func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequ
 	}
 	in := readImport(r, s.Accounts.Login.Now())
 	in.batch.WithholdGains = r.WithholdGains
-	in.batch.TrustPasswords = r.WithholdGains && r.TrustPasswords
+	in.batch.OnlyCredentials = r.OnlyCredentials
+	in.batch.TrustPasswords = (r.WithholdGains || r.OnlyCredentials) && r.TrustPasswords
 	in.batch.Sync = state.SinceVersion(s.State, iam.SyncReportsSince, (*iam.ImportSync)(r.Sync))
 	in.batch.ConfirmedCopy = state.SinceVersion(s.State, iam.SyncReportsSince, r.ConfirmedCopy)
 	in.batch.Restrictions = state.SinceVersion(s.State, iam.SyncReportsSince, r.Restrictions)
