@@ -6,14 +6,18 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// A run that lacks the last run's mapping would let blocked people in, and erase what only the mapping finds.
+// A run that lacks the last run's mapping may let blocked people in, and erase what only the mapping finds. But people also drop a mapping
+// on purpose, and that must keep working for those without a version.
 
-var errForgottenMapping = errors.New("the last import or sync of this database had a mapping, whose blocks and other rules this run can't apply. " +
-	"Add --mapping. If you have lost that file or no longer want its rules, write a new one with \"keystone import mapping\"")
+const lacksMapping = "the last import or sync of this database had a mapping, whose blocks and other rules this run can't apply. "
+
+var errForgottenMapping = errors.New(lacksMapping +
+	"Add --mapping. If you no longer want a rule, remove it from that file. If you have lost the file, write a new one with \"keystone import mapping\"")
 
 const (
 	// mappedPrefix begins a mapping's rule in the planRecord. The digest of the table or column that the rule needs follows, or needsNoName.
@@ -30,23 +34,58 @@ var (
 	profileFields = []string{"first_name", "last_name", "display_name", "bio"}
 )
 
-// hasForgottenMapping tells whether this run has no mapping, and differs from the last run, which had one.
-// A rule whose table or column is gone was left out on purpose, and counts only if somebody gains by that.
+// hasForgottenMapping tells whether this run has no mapping, and needs that of the last run. If it can go on without, it only warns.
 func (s *sender) hasForgottenMapping(ctx context.Context, record []string) bool {
 	rules := slices.DeleteFunc(slices.Clone(record), func(line string) bool { return !strings.HasPrefix(line, mappedPrefix) })
 	if len(rules) == 0 || !s.source.mapping.isEmpty() {
 		return false
 	}
 	missing := iam.Without(rules, s.source.mappedRules())
-	if slices.ContainsFunc(missing, s.source.canApplyRule) || s.source.reinterpretsStatus(record) {
+	for _, g := range s.source.reinterpretedGates(record) {
+		if g.means.Rule == accessDeleted { // a deletion can't be undone
+			return true
+		}
+		missing = append(missing, s.source.ruleLine("", usersShape.name, accessAllowed))
+	}
+	stillApplies := slices.ContainsFunc(missing, s.source.canApplyRule)
+	if (stillApplies && slices.Contains(record, hadExplicitMapping)) || s.liftsRestriction(ctx, missing, record) {
 		return true
 	}
-	if len(missing) == 0 {
-		return false
+	if stillApplies {
+		s.o.Say("warning: " + lacksMapping + "If you did not leave it out on purpose, run the command again with --mapping.")
 	}
-	report, err := s.rehearse(ctx)
-	hasDeleted := slices.ContainsFunc(missing, func(rule string) bool { return strings.HasSuffix(rule, " "+accessDeleted) })
-	return err != nil || report.widensAccess() || (hasDeleted && report.Sum().Created > 0)
+	s.source.mayLackUsers = slices.ContainsFunc(missing, func(rule string) bool { return stillApplies && locatesTable(rule, usersShape) })
+	return false
+}
+
+func locatesTable(rule string, shape *tableSpec) bool {
+	return strings.HasSuffix(rule, " "+shape.name+" query "+locatesData) || strings.HasSuffix(rule, " "+shape.name+" table "+locatesData)
+}
+
+// liftsRestriction tells whether a dry run gives somebody access that one of the missing rules may have denied.
+func (s *sender) liftsRestriction(ctx context.Context, missing, record []string) bool {
+	rehearse := sync.OnceValues(func() (*Report, error) { return s.rehearse(ctx) })
+	return slices.ContainsFunc(missing, func(line string) bool {
+		words := strings.Split(strings.TrimSuffix(line, " "+locatesData), " ")
+		shape := cmp.Or(specOf(words[2]), usersShape) // the decisions are about users
+		rule := words[len(words)-1]
+		if rule != "username" && rule != "email" {
+			rule = cmp.Or(restrictingFields[rule], rule)
+		}
+		mayFilterRows := locatesTable(line, usersShape) || locatesTable(line, clientsShape) || locatesTable(line, appsShape)
+		if !mayFilterRows && !(Access{Rule: rule}).isAccess() {
+			return false
+		}
+		report, err := rehearse()
+		if err != nil {
+			return true
+		}
+		if shape == usersShape {
+			wasUnused := rule == accessDeleted && slices.Contains(record, noDeletedUsers)
+			return !wasUnused && report.mayGainBy(vanishedRestriction{rule: rule, shape: shape})
+		}
+		return report.widensAccess() || (rule == accessDeleted && report.Sum().Created > 0)
+	})
 }
 
 func mappingLocatedData(record []string) bool {
@@ -73,14 +112,14 @@ func (s *Source) hasNameWithDigest(digest string) bool {
 	})
 }
 
-// reinterpretsStatus tells whether a guess deletes or admits users by a column that the last run's mapping has read otherwise, or ignored.
-func (s *Source) reinterpretsStatus(record []string) bool {
+// reinterpretedGates returns the guesses that delete or admit users by a column that the last run's mapping has read otherwise, or ignored.
+func (s *Source) reinterpretedGates(record []string) []gate {
 	users := s.tables[usersShape]
-	gates := slices.DeleteFunc(slices.Clone(users.gates), func(g gate) bool {
+	return slices.DeleteFunc(slices.Clone(users.gates), func(g gate) bool {
 		isNew := !slices.Contains(record, users.columnDigest(g.column.name, g.column.category))
-		return isNew || (g.means.Rule == accessDeleted && s.hasNoDeletedUsers)
+		isSame := len(iam.Without(statusMeanings([]gate{g}), record)) == 0
+		return isNew || isSame || (g.means.Rule == accessDeleted && s.hasNoDeletedUsers)
 	})
-	return len(iam.Without(statusMeanings(gates), record)) > 0
 }
 
 func statusMeanings(gates []gate) (digests []string) {
@@ -133,6 +172,9 @@ func (s *Source) mappedRulesOf(shape *tableSpec, t *table) (all []string) {
 		if g.means.Rule == accessVerified && s.mapping.isEmpty() { // a draft writes this guess as a column
 			all = append(all, s.ruleLine(r.name+"."+g.column.name, shape.name, "is_verified", locatesData))
 		}
+	}
+	if sql := t.computed[hashFields[shape]]; sql != "" {
+		all = append(all, s.ruleLine("", shape.name, sqlDigest(sql), locatesData))
 	}
 	for rule, statements := range s.rulesInSQL(shape, t) {
 		for _, sql := range statements {

@@ -2,34 +2,67 @@ package importer_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/keystone-auth/keystone/importer"
 )
 
+const withMail = "ALTER TABLE users ADD mail text; UPDATE users SET mail = username || '@example.org'"
+
+const versioned = "version: 2\nprofile: {confirmed: true}\n"
+
 func syncWithMappingText(t *testing.T, database string, o importer.SyncOptions, text string) error {
 	t.Helper()
-	var m importer.Mapping
-	if err := yaml.Unmarshal([]byte(text), &m); err != nil {
+	path := filepath.Join(t.TempDir(), "mapping.yaml")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m, err := importer.ReadMapping(path)
+	if err != nil {
 		t.Fatal(err)
 	}
 	source, err := importer.OpenForSync(t.Context(), database, m, o)
 	if err != nil {
-		t.Fatal(err)
+		return err
 	}
 	return source.Sync(t.Context(), o)
+}
+
+func syncWithoutMapping(t *testing.T, database string, o importer.SyncOptions) (said string, isInDoubt bool) {
+	t.Helper()
+	o.Say = func(text string) { said += text + "\n" }
+	o.Status = func(s importer.SyncStatus) { isInDoubt = s.InDoubt }
+	source, err := importer.OpenForSync(t.Context(), database, importer.Mapping{}, o)
+	if err == nil {
+		err = source.Sync(t.Context(), o)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return said, isInDoubt
+}
+
+func wantDoubtWithoutMapping(t *testing.T, database string, o importer.SyncOptions, warning string) {
+	t.Helper()
+	if said, isInDoubt := syncWithoutMapping(t, database, o); !isInDoubt || !strings.Contains(said, warning) {
+		t.Errorf("want a doubt about %q, got %t and %s", warning, isInDoubt, said)
+	}
 }
 
 func TestForgottenMappingLosesNothing(t *testing.T) {
 	const deleted = "ALTER TABLE users ADD deleted_at date; UPDATE users SET deleted_at = now() WHERE id = 1"
 	for _, c := range []struct{ schema, mapping string }{
-		{"ALTER TABLE users ADD mail text; UPDATE users SET mail = username || '@example.org'", "tables: {users: {columns: {email: mail}}}"},
-		{"ALTER TABLE users ADD given text DEFAULT 'Ada'", "tables: {users: {columns: {first_name: given}}}"},
-		{"ALTER TABLE users ADD tier int DEFAULT 1", "tables: {users: {access: {tier: ['1']}}}"},
+		{withMail, versioned + "tables: {users: {access: {status: [active]}, columns: {email: mail}}}"},
+		{"ALTER TABLE users ADD given text DEFAULT 'Ada'", versioned + "tables: {users: {access: {status: [active]}, columns: {first_name: given}}}"},
+		{"ALTER TABLE users ADD tier int DEFAULT 1", versioned + "tables: {users: {access: {status: [active], tier: ['1']}}}"},
+		{"ALTER TABLE users ADD tier int DEFAULT 2", "tables: {users: {access: {tier: ['1']}}}"},
+		{"ALTER TABLE users ADD tier bool DEFAULT false", "tables: {users: {columns: {is_active: tier}}}"},
+		{"SELECT", "tables: {users: {query: 'SELECT *, id > 1 AS is_active FROM users'}}"},
+		{"UPDATE users SET password_hash = 'x' || password_hash", versioned + "tables: {users: {access: {status: [active]}, sql: {password_hash: 'substr(password_hash, 2)'}}}"},
 		{"UPDATE users SET status = 'approved' WHERE id = 1", "tables: {users: {access: {status: [active]}}}"},
-		{"ALTER TABLE users ADD job text DEFAULT 'editor'", "decisions: {users.job: roles}"},
 		{"SELECT", `{version: 2, profile: {confirmed: true}, tables: {users: {access: {status: [active]},
 			sql: {roles: "SELECT 1 AS user_id, 'editor' AS name"}}}}`},
 		{"ALTER TABLE users ADD expires_at timestamp", `{version: 2, profile: {confirmed: true}, time_zone: Asia/Tokyo,
@@ -39,7 +72,7 @@ func TestForgottenMappingLosesNothing(t *testing.T) {
 		{
 			`CREATE TABLE jobs (id int PRIMARY KEY, name text); INSERT INTO jobs VALUES (1, 'editor');
 			CREATE TABLE user_jobs (user_id int PRIMARY KEY, role_id int); INSERT INTO user_jobs VALUES (1, 1)`,
-			"tables: {roles: {table: jobs}, user_roles: {table: user_jobs}}",
+			versioned + "tables: {users: {access: {status: [active]}}, roles: {table: jobs}, user_roles: {table: user_jobs}}",
 		},
 	} {
 		t.Run(c.mapping, func(t *testing.T) {
@@ -60,7 +93,10 @@ func TestForgottenMappingLosesNothing(t *testing.T) {
 			before, blocked := describe(), shutOut(t, n)
 			_, err := open(t, database).Import(t.Context(), o.Options)
 			wantError(t, err, "Add --mapping")
-			wantError(t, syncWithMappingText(t, database, o, ""), "Add --mapping")
+			wantDoubtWithoutMapping(t, database, o, "Add --mapping")
+			if c.schema != deleted { // which suspends the user meanwhile
+				wantShutOut(t, n, blocked)
+			}
 			if after := describe(); after != before {
 				t.Errorf("%s became %s", before, after)
 			}
@@ -80,10 +116,59 @@ func TestMappingMayEndWithItsColumns(t *testing.T) {
 		t.Fatal(err)
 	}
 	execute(t, database, "ALTER TABLE users DROP tier; ALTER TABLE users RENAME given TO first_name")
-	wantError(t, syncWithMappingText(t, database, o, ""), "Add --mapping")
+	wantDoubtWithoutMapping(t, database, o, "Add --mapping")
 	execute(t, database, "UPDATE users SET status = 'banned' WHERE id = 2; INSERT INTO users (id, username) VALUES (11, 'newcomer')")
 	if got := caughtUp(t, database, o); got.Created != 1 {
 		t.Errorf("without the mapping: %+v", got)
 	}
 	wantShutOut(t, n, "newcomer without password, user2 disabled")
+}
+
+func TestOlderMappingMayBeDropped(t *testing.T) {
+	for _, c := range []struct{ schema, mapping, shutOut string }{
+		{withMail, "tables: {users: {columns: {email: mail}}}", ""},
+		{"ALTER TABLE users ADD job text DEFAULT 'editor'", "decisions: {users.job: roles}", ""},
+		{"ALTER TABLE users ADD tier int DEFAULT 1; UPDATE users SET tier = 2, status = 'banned' WHERE id = 2", "tables: {users: {access: {tier: ['1']}}}", "user2 disabled"},
+		{"SELECT", "tables: {users: {query: 'SELECT * FROM users WHERE id < 4'}}", ""},
+		{"CREATE VIEW everybody AS TABLE users UNION SELECT 20, 'guest', password_hash, status, NULL FROM users", "tables: {users: {table: everybody}}", "guest suspended"},
+		{
+			`CREATE TABLE roles (id int PRIMARY KEY, name text); INSERT INTO roles VALUES (1, 'editor');
+			CREATE TABLE user_roles (user_id int PRIMARY KEY, role_id int); INSERT INTO user_roles VALUES (1, 1)`,
+			`tables: {user_roles: {table: ""}}`, "",
+		},
+	} {
+		t.Run(c.mapping, func(t *testing.T) {
+			database, n := tenUsers(t)
+			execute(t, database, c.schema)
+			o := syncing(t, n)
+			o.Method = importer.SyncPolling
+			if err := syncWithMappingText(t, database, o, c.mapping); err != nil {
+				t.Fatal(err)
+			}
+			execute(t, database, "INSERT INTO users VALUES (11, 'newcomer', "+quotedHash(t)+")")
+			dry := o.Options
+			dry.DryRun = true
+			importFrom(t, database, dry)
+			if said, isInDoubt := syncWithoutMapping(t, database, o); isInDoubt || !strings.Contains(said, "had a mapping") {
+				t.Errorf("want only a warning, got %t and %s", isInDoubt, said)
+			}
+			if _, err := n.Operator().User(t.Context(), "newcomer"); err != nil {
+				t.Error(err)
+			}
+			wantShutOut(t, n, c.shutOut)
+		})
+	}
+}
+
+func TestMappingMayLoseItsLastRule(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, "ALTER TABLE users ADD tier int DEFAULT 2")
+	o := syncing(t, n)
+	for _, text := range []string{"tables: {users: {access: {tier: ['1']}}}", "tables: {}"} {
+		if err := syncWithMappingText(t, database, o, text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantShutOut(t, n, "")
+	importFrom(t, database, o.Options)
 }

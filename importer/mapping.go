@@ -36,6 +36,8 @@ type Mapping struct {
 	Profile MappingProfile      `yaml:"profile"`
 	// UsersTable chooses the table of users for a new mapping. It is not part of the file.
 	UsersTable string `yaml:"-"`
+
+	isFile bool
 }
 
 // TableMapping is a table of the documented schema as the source has it. No table at all leaves it out.
@@ -63,6 +65,7 @@ func ReadMapping(path string) (m Mapping, err error) {
 	if err := m.check(); err != nil {
 		return m, fmt.Errorf("the mapping %s %w", path, err)
 	}
+	m.isFile = true
 	return m, nil
 }
 

@@ -78,7 +78,7 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, isAllowed boo
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	isPlain := y.source.tables[usersShape].relation.isTable && !y.o.UnconfirmedCopy
+	isPlain := y.source.tables[usersShape].relation.isTable && !y.o.UnconfirmedCopy && !y.source.mayLackUsers
 	var users []missingUser
 	for _, id := range gone {
 		if !missing[id] || (isPlain && y.deletionsWait && isAllowed) {

@@ -12,7 +12,10 @@ import (
 
 // The cluster keeps a few lines about each run's plan, so that the next run can tell what has changed.
 
-const noDeletedUsers = "no deleted users"
+const (
+	noDeletedUsers     = "no deleted users"
+	hadExplicitMapping = "explicit mapping"
+)
 
 // restrictingFields has the documented columns whose absence gives access, each with its effect. Applications give access by names too.
 var restrictingFields = map[string]string{
@@ -21,9 +24,12 @@ var restrictingFields = map[string]string{
 }
 
 func (s *Source) planRecord(sessions bool) string {
-	lines := append(s.inferredRestrictions(sessions), s.invocation)
+	lines := append(s.inferredRestrictions(sessions), s.invocation, s.tables[usersShape].hashOrigin(), s.tables[clientsShape].hashOrigin())
 	if !s.mapping.isEmpty() {
 		lines = slices.Concat(lines, s.mappedRules(), statusMeanings(s.tables[usersShape].gates))
+	}
+	if s.mapping.IsExplicit() {
+		lines = append(lines, hadExplicitMapping)
 	}
 	if s.hasNoDeletedUsers {
 		lines = append(lines, noDeletedUsers)
@@ -38,8 +44,9 @@ func (s *Source) planRecord(sessions bool) string {
 	return strings.Join(lines, "\n")
 }
 
+// isEmpty tells whether no mapping was given. A file counts even without rules, because somebody has removed them on purpose.
 func (m Mapping) isEmpty() bool {
-	return !m.IsExplicit() && len(m.Tables)+len(m.Decisions)+len(m.SecondFactors) == 0
+	return !m.isFile && !m.IsExplicit() && len(m.Tables)+len(m.Decisions)+len(m.SecondFactors) == 0
 }
 
 func (t *table) columnDigest(name, category string) string {

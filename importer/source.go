@@ -46,6 +46,7 @@ type Source struct {
 
 	invocation        string // see invocationOf
 	hasNoDeletedUsers bool
+	mayLackUsers      bool  // the last run has read them from another table or a query
 	hasIncompleteRows bool  // they would erase what earlier runs have imported
 	vanished          error // see doubtVanished
 

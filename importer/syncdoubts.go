@@ -17,14 +17,14 @@ import (
 var doubtEffects = map[string]string{
 	iam.SyncDoubtsRestriction: "Until you restart it, the sync takes access away, but gives none and deletes nobody.",
 	iam.SyncDoubtsCopy:        "Until then, the sync takes access away, but gives none and deletes nobody. People whose password has changed can't sign in.",
-	iam.SyncDoubtsUnreadable:  "Undo the change, or correct the mapping and restart the sync. Until then, it only disables and suspends accounts, by the rules that still work.",
-	iam.SyncDoubtsEmptyTable:  "Until then, the sync only disables and suspends accounts.",
+	iam.SyncDoubtsUnreadable:  "Undo the change, or correct the mapping and restart the sync. Until then, it only blocks accounts, by the rules that still work, and follows password changes.",
+	iam.SyncDoubtsEmptyTable:  "Until then, the sync only blocks accounts and follows password changes.",
 	iam.SyncDoubtsDeletion:    "Until then, the sync suspends missing users, disables missing clients, and copies all other changes.",
 }
 
 func (y *syncer) effectOfDoubt(kind string) string {
 	if kind == iam.SyncDoubtsRestriction && y.source.hasIncompleteRows {
-		return "Until you restart it, the sync only disables and suspends accounts."
+		return "Until you restart it, the sync only blocks accounts and follows password changes."
 	}
 	return doubtEffects[kind]
 }
@@ -50,9 +50,13 @@ func (y *syncer) setDoubt(kind string, cause error) {
 	y.status.set(func(s *SyncStatus) { s.InDoubt = len(y.doubts) > 0 })
 }
 
-// doubtsAsError is how a sync with UntilIdle ends. Scripts rely on a moved database being no failure.
+// doubtsAsError is how a sync with UntilIdle ends. Scripts rely on a moved database, or a difference from the last run, being no failure.
 func (y *syncer) doubtsAsError() error {
-	return errors.Join(y.doubts[iam.SyncDoubtsRestriction], y.refusedDeletion, y.truncation)
+	restriction := y.doubts[iam.SyncDoubtsRestriction]
+	if restriction == y.source.vanished { //nolint:errorlint // together with another cause, it is a failure
+		restriction = nil
+	}
+	return errors.Join(restriction, y.refusedDeletion, y.truncation)
 }
 
 // warnOnce says a sentence the first time that it applies.
@@ -79,15 +83,7 @@ func (y *syncer) holdBack(r *api.ImportRequest) (suspended []string) {
 	})
 	switch {
 	case y.doubts[iam.SyncDoubtsEmptyTable] != nil, y.doubts[iam.SyncDoubtsUnreadable] != nil, y.source.hasIncompleteRows:
-		users := slices.Concat(r.Users, r.RefusedUsers)
-		dropAllButBlocks(r)
-		for i := range users {
-			if u := &users[i]; isDisabled(u) {
-				r.RefusedUsers = append(r.RefusedUsers, api.ImportUser{ID: u.ID})
-				r.BlockedUsers = append(r.BlockedUsers, u.ID)
-			}
-		}
-		r.BlockedUsers = distinctNames(r.BlockedUsers)
+		y.keepBlocksAndCredentials(r)
 	case y.doubts[iam.SyncDoubtsRestriction] == nil && y.doubts[iam.SyncDoubtsCopy] == nil:
 	case y.send.commands >= iam.SyncReportsSince:
 		r.WithholdGains = true

@@ -94,10 +94,7 @@ func TestEditedAndForgottenMappings(t *testing.T) {
 	execute(t, database, "ALTER TABLE users ADD tier int DEFAULT 1; UPDATE users SET tier = 2 WHERE id = 2")
 	o := syncing(t, n)
 	run := func(tiers ...string) error {
-		var m importer.Mapping
-		if tiers != nil {
-			m.Tables = map[string]importer.TableMapping{"users": {Access: map[string]importer.Access{"tier": {Values: tiers}}}}
-		}
+		m := importer.Mapping{Tables: map[string]importer.TableMapping{"users": {Access: map[string]importer.Access{"tier": {Values: tiers}}}}}
 		source, err := importer.OpenForSync(t.Context(), database, m, o)
 		if err != nil {
 			t.Fatal(err)
@@ -108,21 +105,24 @@ func TestEditedAndForgottenMappings(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantShutOut(t, n, "user2 disabled")
-	wantError(t, run(), "Add --mapping")
+	wantDoubtWithoutMapping(t, database, o, "Add --mapping")
 	wantShutOut(t, n, "user2 disabled")
 	if err := run("1", "2"); err != nil {
 		t.Fatal(err)
 	}
 	wantShutOut(t, n, "")
+	if err := syncWithMappingText(t, database, o, versioned+"tables: {users: {access: {status: [active], tier: ['1', '2']}}}"); err != nil {
+		t.Fatal(err)
+	}
 	execute(t, database, "INSERT INTO users (id, username, tier) VALUES (11, 'stranger', 3)")
-	wantError(t, run(), "Add --mapping")
+	wantDoubtWithoutMapping(t, database, o, "Add --mapping")
 }
 
 func TestEveryKindOfForgottenRule(t *testing.T) {
 	for _, c := range []struct{ table, mapping string }{
 		{"bans", "decisions: {bans: blocked}"},
 		{"fobs", "second_factors: {fobs: user_id}"},
-		{"user_roles", `{tables: {user_roles: {table: ""}}}`},
+		{"user_roles", versioned + `tables: {users: {access: {status: [active]}}, user_roles: {table: ""}}`},
 	} {
 		database, n := tenUsers(t)
 		execute(t, database, "CREATE TABLE roles (id int PRIMARY KEY, name text); INSERT INTO roles VALUES (1, 'boss')",
@@ -132,7 +132,7 @@ func TestEveryKindOfForgottenRule(t *testing.T) {
 		if err := syncWithMappingText(t, database, o, c.mapping); err != nil {
 			t.Fatal(err)
 		}
-		wantError(t, syncWithMappingText(t, database, o, ""), "Add --mapping")
+		wantDoubtWithoutMapping(t, database, o, "Add --mapping")
 	}
 }
 

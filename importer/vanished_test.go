@@ -24,7 +24,7 @@ func TestVanishedRestrictionLetsNobodyIn(t *testing.T) {
 	} {
 		execute(t, database, fmt.Sprintf(rename, name, "other"))
 		source := open(t, database)
-		wantError(t, source.Sync(t.Context(), o), name)
+		wantDoubtWithoutMapping(t, database, o, name)
 		_, err := source.Import(t.Context(), o.Options)
 		wantError(t, err, name)
 		wantShutOut(t, n, "user1 disabled, user2 disabled, user3 disabled")
@@ -63,7 +63,7 @@ func TestDroppedRestrictionMattersOnlyIfSomebodyGains(t *testing.T) {
 		execute(t, database, "UPDATE users SET "+c.column+" = "+c.restricting+" WHERE id = 1")
 		caughtUp(t, database, o)
 		execute(t, database, "ALTER TABLE users DROP "+c.column)
-		wantError(t, open(t, database).Sync(t.Context(), o), c.column)
+		wantDoubtWithoutMapping(t, database, o, c.column)
 
 		execute(t, database, "ALTER TABLE users ADD "+c.column+" "+c.kind)
 		importFrom(t, database, o.Options)
@@ -93,7 +93,7 @@ func TestVanishedRestrictionWithoutRecord(t *testing.T) {
 	caughtUp(t, database, o)
 	loseRecord()
 	execute(t, database, "ALTER TABLE users DROP status")
-	wantError(t, open(t, database).Sync(t.Context(), o), "would get in again")
+	wantDoubtWithoutMapping(t, database, o, "would get in again")
 	_, err := open(t, database).Import(t.Context(), o.Options)
 	wantError(t, err, "would get in again")
 	wantShutOut(t, n, "user3 disabled")
@@ -116,7 +116,7 @@ func TestRenamedEmailColumnErasesNothing(t *testing.T) {
 	o.Method = importer.SyncPolling
 	caughtUp(t, database, o)
 	execute(t, database, "ALTER TABLE users RENAME email TO other; UPDATE users SET status = 'banned' WHERE id = 3")
-	wantError(t, open(t, database).Sync(t.Context(), o), "users.email")
+	wantDoubtWithoutMapping(t, database, o, "users.email")
 	wantShutOut(t, n, "user3 disabled")
 	if u, err := n.Operator().User(t.Context(), "user1"); u.Email != "user1@example.org" {
 		t.Errorf("the address is %q: %v", u.Email, err)
@@ -135,5 +135,5 @@ func TestUserDeletedDuringASyncStaysDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	execute(t, database, "ALTER TABLE users DROP deleted_at")
-	wantError(t, open(t, database).Sync(t.Context(), o), "users.deleted_at")
+	wantDoubtWithoutMapping(t, database, o, "users.deleted_at")
 }

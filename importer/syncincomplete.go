@@ -1,0 +1,76 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// A row that can be read only in part would erase what earlier runs have imported. So it only blocks an account, or ends a credential.
+
+var hashFields = map[*tableSpec]string{usersShape: "password_hash", clientsShape: "client_secret_hash"}
+
+// hashOrigin is a line of the planRecord that identifies where a table's hashes and IDs come from, or "".
+func (t *table) hashOrigin() string {
+	if t == nil || !t.reads(hashFields[t.tableSpec]) {
+		return ""
+	}
+	var parts []string
+	for _, field := range []string{"id", hashFields[t.tableSpec]} {
+		a, _ := t.relation.find(t.columns[t.at[field]])
+		parts = append(parts, fmt.Sprint(cmp.Or(a.originTable, int64(t.relation.oid))), cmp.Or(a.originColumn, a.name), t.computed[field])
+	}
+	return "hashes " + recordDigest(parts...)
+}
+
+// readsHashesAsBefore is false if every hash could look changed, as one that has lost its salt does.
+func (y *syncer) readsHashesAsBefore(shape *tableSpec) bool {
+	origin := y.source.tables[shape].hashOrigin()
+	record := y.send.state.Restrictions
+	return origin != "" && (record == "" || strings.Contains(record, origin))
+}
+
+// keepBlocksAndCredentials reduces a request whose rows are incomplete.
+func (y *syncer) keepBlocksAndCredentials(r *api.ImportRequest) {
+	users := slices.Concat(r.Users, r.RefusedUsers)
+	clients := slices.DeleteFunc(slices.Clone(r.Clients), func(c api.ImportClient) bool { return !c.Active || c.SecretHash == "" })
+	dropAllButBlocks(r)
+	r.OnlyCredentials = y.send.commands >= iam.SyncReportsSince
+	r.TrustPasswords = r.OnlyCredentials && y.doubts[iam.SyncDoubtsCopy] == nil
+	readsPasswords := r.OnlyCredentials && y.readsHashesAsBefore(usersShape)
+	if len(users) > 0 && !readsPasswords {
+		y.warnOnce("passwords", "meanwhile, the sync can't follow password changes, so replaced passwords still work in Keystone.")
+	}
+	for i := range users {
+		switch u := &users[i]; {
+		case isDisabled(u):
+			r.RefusedUsers = append(r.RefusedUsers, api.ImportUser{ID: u.ID})
+			r.BlockedUsers = append(r.BlockedUsers, u.ID)
+		case r.OnlyCredentials:
+			r.Users = append(r.Users, passwordAndLockOf(u, readsPasswords))
+		}
+	}
+	r.BlockedUsers = distinctNames(r.BlockedUsers)
+	if r.OnlyCredentials && y.readsHashesAsBefore(clientsShape) {
+		for i := range clients {
+			c := &clients[i]
+			r.Clients = append(r.Clients, api.ImportClient{ID: c.ID, ClientID: c.ClientID, Name: c.Name, Type: c.Type, SecretHash: c.SecretHash, Active: true})
+		}
+	}
+}
+
+func passwordAndLockOf(u *api.ImportUser, readsPasswords bool) api.ImportUser {
+	part := api.ImportUser{ID: u.ID, Username: cmp.Or(u.Username, u.ID), Email: u.Email, Active: true}
+	if readsPasswords {
+		part.PasswordHash = u.PasswordHash
+		part.PasswordChangedAt = u.PasswordChangedAt
+	}
+	if !slices.Contains(u.UnreadableFields, "locked_until") {
+		part.LockedUntil = u.LockedUntil
+	}
+	return part
+}

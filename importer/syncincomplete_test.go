@@ -1,0 +1,73 @@
+package importer_test
+
+import (
+	"fmt"
+	"testing"
+
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/importer"
+)
+
+func TestIncompleteRowsStillChangePasswords(t *testing.T) {
+	const (
+		rules       = "access: {status: [active]}, columns: {email: mail, password_changed_at: stamp}"
+		plain       = versioned + "tables: {users: {" + rules + "}}"
+		query       = versioned + "tables: {users: {query: 'SELECT * FROM users', " + rules + "}}"
+		newPassword = "a replacement for the old password"
+	)
+	hash, err := bcrypt.GenerateFromPassword([]byte(newPassword), bcrypt.MinCost)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct{ mapping, renamed string }{
+		"forgotten columns": {plain, ""}, "forgotten query": {query, ""}, "renamed address": {plain, "mail"}, "renamed date": {plain, "stamp"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			database, n := tenUsers(t)
+			execute(t, database, withMail, "ALTER TABLE users ADD stamp timestamptz DEFAULT '2020-01-01'")
+			o := syncing(t, n)
+			o.Method = importer.SyncPolling
+			check := func() {
+				t.Helper()
+				for _, try := range []struct {
+					login, password string
+					works           bool
+				}{
+					{"user1@example.org", newPassword, true},
+					{"user1", hashedPassword, false},
+					{"user2", hashedPassword, false},
+					{"user3", hashedPassword, false},
+					{"user4@example.org", hashedPassword, true},
+				} {
+					if _, err := n.Operator().Login(t.Context(), api.TokenRequest{Username: try.login, Password: try.password}); (err == nil) != try.works {
+						t.Errorf("%+v: %v", try, err)
+					}
+				}
+			}
+			if err := syncWithMappingText(t, database, o, c.mapping); err != nil {
+				t.Fatal(err)
+			}
+			execute(t, database, fmt.Sprintf("UPDATE users SET password_hash = '%s', stamp = now() WHERE id = 1", hash),
+				"UPDATE users SET password_hash = NULL WHERE id = 2; UPDATE users SET locked_until = '2090-01-01 00:00:00' WHERE id = 3")
+			if c.renamed == "" {
+				wantDoubtWithoutMapping(t, database, o, "Add --mapping")
+			} else {
+				execute(t, database, "ALTER TABLE users RENAME "+c.renamed+" TO other")
+				wantError(t, syncWithMappingText(t, database, o, c.mapping), c.renamed)
+				execute(t, database, "ALTER TABLE users RENAME other TO "+c.renamed)
+			}
+			check()
+			if err := syncWithMappingText(t, database, o, c.mapping); err != nil {
+				t.Fatal(err)
+			}
+			check()
+			execute(t, database, "UPDATE users SET password_hash = "+quotedHash(t))
+			if err := syncWithMappingText(t, database, o, c.mapping); err != nil {
+				t.Fatal(err)
+			}
+			wantShutOut(t, n, "")
+		})
+	}
+}
