@@ -72,8 +72,9 @@ type ImportRequest struct {
 	// With `withhold_gains`, set to true if the source's passwords are beyond doubt. A new password then replaces one that works, if the
 	// username and email address are unchanged.
 	TrustPasswords bool `json:"trust_passwords,omitempty"`
-	// Set to true if you can read only parts of the rows. Replaced passwords and client secrets then stop working, and longer locks apply.
-	// All other changes are left out. With `trust_passwords`, a new password works if the username or the email address is unchanged.
+	// Set to true if you can read only parts of the rows. Replaced passwords and client secrets then stop working. Longer locks apply,
+	// and so do new demands for a second factor or a password change. All other changes are left out.
+	// With `trust_passwords`, a new password works if the username or the email address is unchanged.
 	OnlyCredentials bool `json:"only_credentials,omitempty"`
 	// Changes the field `sync` of the import's progress.
 	Sync *ImportSync `json:"sync,omitzero"`

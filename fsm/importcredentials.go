@@ -9,7 +9,7 @@ import (
 // takeOnlyCredentials applies a batch with OnlyCredentials. The other parts of a row keep their marks, so that a later row brings their changes.
 func (b *importing) takeOnlyCredentials() {
 	for _, row := range b.batch.Users {
-		b.takeRestOfRow(iam.ImportUser, row.User.ID, func() { b.takePasswordAndLock(row) })
+		b.takeRestOfRow(iam.ImportUser, row.User.ID, func() { b.takeCredentialsOfUser(row) })
 	}
 	for _, row := range b.batch.Clients {
 		b.takeRestOfRow(iam.ImportClient, row.Client.ID, func() { b.endReplacedSecret(row) })
@@ -19,16 +19,26 @@ func (b *importing) takeOnlyCredentials() {
 	}
 }
 
-func (b *importing) takePasswordAndLock(row ImportedUser) {
+func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 	old, exists := b.tx.User(row.User.ID)
 	if !exists || old.Fed || (old.Superuser && !b.batch.Superusers) {
 		return
 	}
 	was, _ := b.known(iam.ImportUser, old.ID)
+	b.alignPasswordDate(&old, row, &was)
 	u, rec := old, was
 	if row.User.LockedUntil > rec.LockedUntil {
 		followLock(&u, old, row.User.LockedUntil, true, &rec)
 		rec.Marks = withMarksOf(rec.Marks, nil, userRest) // so that the next valid row can lift the lock
+	}
+	if row.User.MustChangePassword {
+		details := withMarksOf(rec.Details, userDetails.marks(b.m, &row.User), userMustChangeDetail)
+		userDetails.merge(&u, &row.User, rec.Details, details)
+		rec.Details = details
+	}
+	if row.User.AwaitsFactor && !rec.AwaitsFactor {
+		u.AwaitsFactor = u.AwaitsFactor || !b.hasOwnFactor(u.ID, nil)
+		rec.AwaitsFactor = u.AwaitsFactor
 	}
 	b.takeChangedPassword(&u, row, &rec)
 	if sameRow(old, u) || keepAnAdmin(b.tx, old, u) != nil {
@@ -37,9 +47,8 @@ func (b *importing) takePasswordAndLock(row ImportedUser) {
 	outcome := b.putUser(old, u, true)
 	row.OffboardedAt = 0 // offboarding needs the whole row
 	b.endWithdrawnAccess(old, u, row, was)
-	if u.PasswordHash != old.PasswordHash && (row.User.PasswordChangedAt == 0 || iam.Unusable(u.PasswordHash)) {
-		b.endLogins(u.ID)
-	}
+	b.endLoginsOfReplacedPassword(old, row, was)
+	b.recordPasswordDate(u, row, was, &rec)
 	b.remember(rec)
 	b.done(iam.ImportUser, u.ID, outcome)
 }
@@ -52,13 +61,10 @@ func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, rec *iam.
 		return
 	}
 	old := *u
-	if row.User.PasswordChangedAt == 0 && rec.PasswordSet == 0 { // the date can no longer be read, so it must not make the change look outdated
-		row.User.PasswordChangedAt = old.PasswordChangedAt
-	}
 	switch {
 	case row.hasNoPassword():
 		b.removePassword(u, row.User, *rec)
-		rec.NoPassword = true
+		rec.NoPassword = iam.Unusable(u.PasswordHash)
 	case b.outlivesSource(old, row, *rec):
 		takeUnsupportedHash(u, row.User)
 	default:
@@ -68,7 +74,10 @@ func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, rec *iam.
 			u.PasswordHash = iam.WithheldHash
 		}
 	}
-	rec.Marks = withMarksOf(rec.Marks, marks, userPassword)
+	if u.PasswordHash != old.PasswordHash {
+		rec.Marks = withMarksOf(rec.Marks, marks, userPassword)
+		rec.Marks = withMarksOf(rec.Marks, nil, userRest) // so that the next valid row can correct the date
+	}
 }
 
 // endReplacedSecret leaves a client without a secret until its next valid row.

@@ -41,14 +41,10 @@ func takeUnsupportedHash(u *iam.User, source iam.User) {
 // endLoginsOfReplacedPassword signs a user out after takeUnsupportedHash.
 func (b *importing) endLoginsOfReplacedPassword(old iam.User, row ImportedUser, was iam.Imported) {
 	if !old.ID.IsZero() && b.outlivesSource(old, row, was) {
-		b.endLogins(old.ID)
+		endLoginsOf(b.tx, b.m, old.ID)
+		revokeIssued(b.tx, b.m, iam.RevokedUser, old.ID.String())
+		b.out.Revoked = true
 	}
-}
-
-func (b *importing) endLogins(user iam.ID) {
-	endLoginsOf(b.tx, b.m, user)
-	revokeIssued(b.tx, b.m, iam.RevokedUser, user.String())
-	b.out.Revoked = true
 }
 
 // isMarkOfHash tells whether a part of a row was made from this hash of the source.

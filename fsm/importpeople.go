@@ -64,7 +64,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	}
 	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
 		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(id, row.Posix) && slices.Equal(sshKeyIDs(row.SSHKeys), rec.SSHKeys) &&
-		b.sameAccess(row, rec) && !b.outlivesSource(old, row, rec)
+		b.sameAccess(row, rec) && !b.outlivesSource(old, row, rec) && !b.owesPasswordDate(old, row, rec)
 	switch {
 	case exists && known && same && (!b.mends(old.PasswordHash, row.User.PasswordHash) || b.revivesPassword(old, row.User, false, rec)):
 		b.done(iam.ImportUser, id, iam.ImportUnchanged)
@@ -115,6 +115,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	b.endLoginsOfReplacedPassword(old, row, was)
 	outcome = b.takeBelongings(u, row, &rec, outcome)
 	rec.Marks, rec.Details = p.marks, marks
+	b.recordPasswordDate(u, row, was, &rec)
 	b.remember(rec)
 	b.done(iam.ImportUser, id, outcome)
 	return false, nil
@@ -154,6 +155,7 @@ func (b *importing) merged(row ImportedUser, old iam.User, exists bool, p *colum
 		b.firstPassword(&u, rec)
 	} else {
 		source := u
+		b.alignPasswordDate(&old, row, rec)
 		u = b.changedUser(old, source, changed)
 		b.addFirstAttributes(&u, source, rec.Marks)
 		if b.outlivesSource(old, row, *rec) {
@@ -236,7 +238,7 @@ func (b *importing) password(u *iam.User, source, old iam.User, changed bool, re
 			return
 		}
 		u.PasswordHash = theirs
-		if rec.NoPassword {
+		if rec.NoPassword || (old.PasswordHash == iam.WithheldHash && b.m.Has(rulePasswordDatesMayLapse)) {
 			u.PasswordChangedAt = max(u.PasswordChangedAt, when)
 		}
 		return

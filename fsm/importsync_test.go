@@ -80,6 +80,9 @@ func TestIncompleteRowChangesOnlyCredentials(t *testing.T) {
 			m.view(func(r *store.Reader) {
 				u, _ := r.User(id('u', 3))
 				client, _ := r.ClientByClientID("tool")
+				if isLocked := lock != 0; u.MustChangePassword != isLocked || u.AwaitsFactor != isLocked {
+					t.Errorf("%+v: the demands are wrong in %+v", c, u)
+				}
 				if u.PasswordHash != password || client.SecretHash != secret || u.LockedUntil != lock || u.Username != "cat" || u.Email == "" {
 					t.Errorf("%+v: the secret is %s, and the user %+v", c, client.SecretHash, u)
 				}
@@ -92,6 +95,8 @@ func TestIncompleteRowChangesOnlyCredentials(t *testing.T) {
 		part.Users[0].User.Username = c.username
 		part.Users[0].User.Email = ""
 		part.Users[0].User.LockedUntil = iam.LockedByAdministrator
+		part.Users[0].User.MustChangePassword = true
+		part.Users[0].User.AwaitsFactor = true
 		s.bring(part)
 		want(c.want, iam.WithheldHash, iam.LockedByAdministrator)
 		s.bring(whole("new"))

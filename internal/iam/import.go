@@ -91,6 +91,8 @@ type Imported struct {
 	Expires Time `cbor:"7,keyasint,omitempty"`
 	// PasswordSet is when the import set the password, of a source that does not tell when it was changed.
 	PasswordSet Time `cbor:"8,keyasint,omitempty"`
+	// PasswordDate is the last date of the source that the user's password had here.
+	PasswordDate Time `cbor:"1546,keyasint,omitempty"`
 	// Apps are the factors that the authenticator apps of a user had at the source, also those that were removed here since.
 	Apps []ID `cbor:"9,keyasint,omitempty"`
 	// Links are derived from the identities that a user had at the source, also from those that were unlinked here since.

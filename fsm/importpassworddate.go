@@ -1,0 +1,38 @@
+package fsm
+
+import "github.com/keystone-auth/keystone/internal/iam"
+
+// rulePasswordDatesMayLapse: a source that stops dating its passwords, for a while or for good, can still replace those that it has brought.
+const rulePasswordDatesMayLapse versionRule = 8
+
+// owesPasswordDate tells whether the user's password has the row's date, and the record does not say so yet.
+func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Imported) bool {
+	date := row.User.PasswordChangedAt
+	return b.m.Has(rulePasswordDatesMayLapse) && date != 0 && date == u.PasswordChangedAt && date != rec.PasswordDate
+}
+
+// alignPasswordDate makes the date of an imported password comparable with a row that has lost its date, or got it back.
+func (b *importing) alignPasswordDate(u *iam.User, row ImportedUser, rec *iam.Imported) {
+	date := row.User.PasswordChangedAt
+	switch {
+	case rec.PasswordDate == 0:
+	case u.PasswordChangedAt == rec.PasswordDate:
+		if date == 0 {
+			rec.PasswordSet = rec.PasswordDate
+		}
+	case u.PasswordChangedAt == rec.PasswordSet && date >= rec.PasswordDate && !b.takesRest:
+		u.PasswordChangedAt = date
+		rec.PasswordSet = 0
+	}
+}
+
+// recordPasswordDate ends a merge. If only the missing date could tell whether the row's password or the local one is newer, the row's stays new.
+func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imported, rec *iam.Imported) {
+	if b.owesPasswordDate(u, row, *rec) {
+		rec.PasswordDate = u.PasswordChangedAt
+	}
+	hasLostDate := row.User.PasswordChangedAt == 0 && rec.PasswordDate != 0
+	if hasLostDate && u.PasswordChangedAt != rec.PasswordSet && !iam.Unusable(row.User.PasswordHash) {
+		rec.Marks = withMarksOf(rec.Marks, was.Marks, userPassword)
+	}
+}
