@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -17,7 +16,7 @@ import (
 const lacksMapping = "the last import or sync of this database had a mapping, whose blocks and other rules this run can't apply. "
 
 var errForgottenMapping = errors.New(lacksMapping +
-	"Add --mapping. If you no longer want a rule, remove it from that file. If you have lost the file, write a new one with \"keystone import mapping\"")
+	"Add --mapping. If that file is lost, outdated or no longer wanted, use a new one from \"keystone import mapping\"")
 
 const (
 	// mappedPrefix begins a mapping's rule in the planRecord. The digest of the table or column that the rule needs follows, or needsNoName.
@@ -40,7 +39,7 @@ func (s *sender) hasForgottenMapping(ctx context.Context, record []string) bool 
 	if len(rules) == 0 || !s.source.mapping.isEmpty() {
 		return false
 	}
-	missing := iam.Without(rules, s.source.mappedRules())
+	missing := s.source.withoutRenamed(iam.Without(rules, s.source.mappedRules()), record)
 	for _, g := range s.source.reinterpretedGates(record) {
 		if g.means.Rule == accessDeleted { // a deletion can't be undone
 			return true
@@ -48,44 +47,18 @@ func (s *sender) hasForgottenMapping(ctx context.Context, record []string) bool 
 		missing = append(missing, s.source.ruleLine("", usersShape.name, accessAllowed))
 	}
 	stillApplies := slices.ContainsFunc(missing, s.source.canApplyRule)
-	if (stillApplies && slices.Contains(record, hadExplicitMapping)) || s.liftsRestriction(ctx, missing, record) {
+	if (stillApplies && slices.Contains(record, hadExplicitMapping)) || s.needsMissingRule(ctx, missing, record) {
 		return true
 	}
+	s.source.mayLackUsers = slices.ContainsFunc(missing, selectsUsers)
 	if stillApplies {
-		s.o.Say("warning: " + lacksMapping + "If you did not leave it out on purpose, run the command again with --mapping.")
+		advice := "If you did not leave it out on purpose, run the command again with --mapping"
+		if s.source.mayLackUsers && !s.source.goesOn {
+			advice += " and --suspend-missing"
+		}
+		s.o.Say("warning: " + lacksMapping + advice + ".")
 	}
-	s.source.mayLackUsers = slices.ContainsFunc(missing, func(rule string) bool { return stillApplies && locatesTable(rule, usersShape) })
 	return false
-}
-
-func locatesTable(rule string, shape *tableSpec) bool {
-	return strings.HasSuffix(rule, " "+shape.name+" query "+locatesData) || strings.HasSuffix(rule, " "+shape.name+" table "+locatesData)
-}
-
-// liftsRestriction tells whether a dry run gives somebody access that one of the missing rules may have denied.
-func (s *sender) liftsRestriction(ctx context.Context, missing, record []string) bool {
-	rehearse := sync.OnceValues(func() (*Report, error) { return s.rehearse(ctx) })
-	return slices.ContainsFunc(missing, func(line string) bool {
-		words := strings.Split(strings.TrimSuffix(line, " "+locatesData), " ")
-		shape := cmp.Or(specOf(words[2]), usersShape) // the decisions are about users
-		rule := words[len(words)-1]
-		if rule != "username" && rule != "email" {
-			rule = cmp.Or(restrictingFields[rule], rule)
-		}
-		mayFilterRows := locatesTable(line, usersShape) || locatesTable(line, clientsShape) || locatesTable(line, appsShape)
-		if !mayFilterRows && !(Access{Rule: rule}).isAccess() {
-			return false
-		}
-		report, err := rehearse()
-		if err != nil {
-			return true
-		}
-		if shape == usersShape {
-			wasUnused := rule == accessDeleted && slices.Contains(record, noDeletedUsers)
-			return !wasUnused && report.mayGainBy(vanishedRestriction{rule: rule, shape: shape})
-		}
-		return report.widensAccess() || (rule == accessDeleted && report.Sum().Created > 0)
-	})
 }
 
 func mappingLocatedData(record []string) bool {
@@ -160,7 +133,7 @@ func (s *Source) mappedRules() (all []string) {
 func (s *Source) mappedRulesOf(shape *tableSpec, t *table) (all []string) {
 	r := t.relation
 	if r.query != "" {
-		return []string{s.ruleLine("", shape.name, "query", locatesData)}
+		all = append(all, s.ruleLine("", shape.name, "query", locatesData))
 	}
 	if r.name != shape.name {
 		all = append(all, s.ruleLine(r.name, shape.name, "table", locatesData))
@@ -174,17 +147,21 @@ func (s *Source) mappedRulesOf(shape *tableSpec, t *table) (all []string) {
 		}
 	}
 	if sql := t.computed[hashFields[shape]]; sql != "" {
-		all = append(all, s.ruleLine("", shape.name, sqlDigest(sql), locatesData))
+		all = append(all, s.ruleLine("", shape.name, sqlDigest(sql), hashFields[shape], locatesData))
 	}
 	for rule, statements := range s.rulesInSQL(shape, t) {
 		for _, sql := range statements {
-			if _, isField := shape.field(rule); !isField {
+			isSuperusersRole := rule == answerRoles && strings.Contains(sql, ".is_superuser:'") // a draft adds it to a schema that needs no mapping
+			if _, isField := shape.field(rule); !isField && !isSuperusersRole {
 				all = append(all, s.ruleLine("", shape.name, sqlDigest(sql), rule))
 			}
 		}
 	}
 	for _, f := range shape.fields {
 		column := s.mapping.column(shape, f.name)
+		if a, _ := r.find(column); r.query != "" {
+			column = a.originColumn // "" if the query computes it
+		}
 		switch {
 		case !t.reads(f.name), column == f.name, slices.Contains(historyFields, f.name):
 		case slices.Contains(profileFields, f.name):
@@ -193,16 +170,21 @@ func (s *Source) mappedRulesOf(shape *tableSpec, t *table) (all []string) {
 			all = append(all, s.ruleLine(r.name+"."+column, shape.name, f.name, locatesData))
 		}
 	}
-	if zone := cmp.Or(s.mapping.TimeZone, "UTC"); zone != "UTC" && t.endsAccessInLocalTime() {
-		all = append(all, s.ruleLine("", shape.name, zone))
+	if zone := cmp.Or(s.mapping.TimeZone, "UTC"); zone != "UTC" && t.dependsOnTimeZone() {
+		all = append(all, s.ruleLine("", shape.name, zone, locatesData))
 	}
 	return all
 }
 
-func (t *table) endsAccessInLocalTime() bool {
-	isLocal := func(kind string) bool { return kind == "date" || kind == "timestamp without time zone" }
-	hasLocalGate := t.timed != "" && slices.ContainsFunc(t.gates, func(g gate) bool { return isLocal(g.column.kind) })
-	return hasLocalGate || (t.reads("locked_until") && isLocal(t.kind("locked_until")))
+func isLocalTime(kind string) bool { return kind == "date" || kind == "timestamp without time zone" }
+
+func (t *table) readsLocalTime(field string) bool {
+	return t.reads(field) && isLocalTime(t.kind(field))
+}
+
+func (t *table) dependsOnTimeZone() bool {
+	hasLocalGate := t.timed != "" && slices.ContainsFunc(t.gates, func(g gate) bool { return isLocalTime(g.column.kind) })
+	return hasLocalGate || t.readsLocalTime("locked_until") || t.readsLocalTime("password_changed_at")
 }
 
 // ruleLine describes a rule that needs a table, or a column in the form "table.column".

@@ -61,6 +61,7 @@ func TestForgottenMappingLosesNothing(t *testing.T) {
 		{"ALTER TABLE users ADD tier int DEFAULT 2", "tables: {users: {access: {tier: ['1']}}}"},
 		{"ALTER TABLE users ADD tier bool DEFAULT false", "tables: {users: {columns: {is_active: tier}}}"},
 		{"SELECT", "tables: {users: {query: 'SELECT *, id > 1 AS is_active FROM users'}}"},
+		{"UPDATE users SET password_hash = 'x' || password_hash", "tables: {users: {query: 'SELECT id, username, substr(password_hash, 2) AS password_hash FROM users'}}"},
 		{"UPDATE users SET password_hash = 'x' || password_hash", versioned + "tables: {users: {access: {status: [active]}, sql: {password_hash: 'substr(password_hash, 2)'}}}"},
 		{"UPDATE users SET status = 'approved' WHERE id = 1", "tables: {users: {access: {status: [active]}}}"},
 		{"SELECT", `{version: 2, profile: {confirmed: true}, tables: {users: {access: {status: [active]},
@@ -171,4 +172,36 @@ func TestMappingMayLoseItsLastRule(t *testing.T) {
 	}
 	wantShutOut(t, n, "")
 	importFrom(t, database, o.Options)
+}
+
+func TestOrdinaryGainsDoNotKeepAMapping(t *testing.T) {
+	for _, c := range []struct{ before, mapping, after string }{
+		{"SELECT", "query: 'SELECT * FROM users WHERE id < 4'", "SELECT"},
+		{"ALTER TABLE users RENAME TO staff", "table: staff", "ALTER TABLE staff RENAME TO users"},
+		{"ALTER TABLE users ADD ok bool DEFAULT true", "columns: {is_active: ok}", "ALTER TABLE users RENAME ok TO is_active"},
+		{"ALTER TABLE users ADD went date; UPDATE users SET went = now() WHERE id = 5", "access: {went: deleted}", "ALTER TABLE users RENAME went TO deleted_at"},
+	} {
+		database, n := tenUsers(t)
+		execute(t, database, "UPDATE users SET status = 'banned' WHERE id = 1", c.before)
+		o := syncing(t, n)
+		o.Method = importer.SyncPolling
+		if err := syncWithMappingText(t, database, o, "tables: {users: {"+c.mapping+"}}"); err != nil {
+			t.Fatal(err)
+		}
+		execute(t, database, c.after, "UPDATE users SET status = 'active'; INSERT INTO users VALUES (11, 'newcomer', "+quotedHash(t)+")")
+		importFrom(t, database, o.Options)
+		wantShutOut(t, n, "")
+	}
+}
+
+func TestForgottenQueryLetsNoLeaverIn(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	caughtUp(t, database, o)
+	if err := syncWithMappingText(t, database, o, "tables: {users: {query: 'SELECT * FROM users WHERE id > 1'}}"); err != nil {
+		t.Fatal(err)
+	}
+	wantDoubtWithoutMapping(t, database, o, "Add --mapping")
+	wantShutOut(t, n, "user1 suspended")
 }

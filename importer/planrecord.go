@@ -24,7 +24,7 @@ var restrictingFields = map[string]string{
 }
 
 func (s *Source) planRecord(sessions bool) string {
-	lines := append(s.inferredRestrictions(sessions), s.invocation, s.tables[usersShape].hashOrigin(), s.tables[clientsShape].hashOrigin())
+	lines := append(s.inferredRestrictions(sessions), s.invocation, s.passwordDateOrigin(), s.tables[usersShape].hashOrigin(), s.tables[clientsShape].hashOrigin())
 	if !s.mapping.isEmpty() {
 		lines = slices.Concat(lines, s.mappedRules(), statusMeanings(s.tables[usersShape].gates))
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -51,6 +52,10 @@ func (y *syncer) gone(ctx context.Context) error {
 		deleted[s] = l.deleted
 		suspended = append(suspended, l.suspended...)
 	}
+	if empty == nil {
+		y.truncated = nil
+	}
+	y.source.mayLackUsers = false
 	y.refusedDeletion = refused
 	y.deletionsWait = tooMany != nil
 	y.setDoubt(iam.SyncDoubtsEmptyTable, empty)
@@ -87,7 +92,8 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 	if y.admitDeletions(s, len(l.deleted)+len(l.suspended)+waiting, imported) != nil {
 		l.tooMany = &MassDeletionError{Table: s.name, Gone: len(missing), Imported: imported}
 	}
-	deletesUnasked := s == usersShape && !isAllowed && !y.o.DeleteMissing && !y.source.exported
+	wasTruncated := s != tokensShape && slices.ContainsFunc(y.truncated, func(t *table) bool { return t.tableSpec == s })
+	deletesUnasked := !isAllowed && (wasTruncated || (s == usersShape && !y.o.DeleteMissing && !y.source.exported))
 	if l.tooMany == nil && !deletesUnasked {
 		return l, nil
 	}
@@ -106,7 +112,6 @@ func (y *syncer) reviewTruncated(ctx context.Context) (doubt, err error) {
 			return y.truncation, err
 		}
 	}
-	y.truncated = nil
 	return nil, nil
 }
 

@@ -15,16 +15,16 @@ import (
 // disabled afterward would keep their access. Only a comparison of all rows ends a doubt, so nothing that was held back is lost.
 
 var doubtEffects = map[string]string{
-	iam.SyncDoubtsRestriction: "Until you restart it, the sync takes access away, but gives none and deletes nobody.",
+	iam.SyncDoubtsRestriction: "Until you correct that and restart it, the sync takes access away, but gives none and deletes nobody.",
 	iam.SyncDoubtsCopy:        "Until then, the sync takes access away, but gives none and deletes nobody. People whose password has changed can't sign in.",
-	iam.SyncDoubtsUnreadable:  "Undo the change, or correct the mapping and restart the sync. Until then, it only blocks accounts, by the rules that still work, and follows password changes.",
-	iam.SyncDoubtsEmptyTable:  "Until then, the sync only blocks accounts and follows password changes.",
+	iam.SyncDoubtsUnreadable:  "Undo the change, or correct the mapping and restart the sync. Until then, it blocks accounts by the rules that still work, and holds back most other changes.",
+	iam.SyncDoubtsEmptyTable:  "Until then, the sync blocks accounts, and holds back most other changes.",
 	iam.SyncDoubtsDeletion:    "Until then, the sync suspends missing users, disables missing clients, and copies all other changes.",
 }
 
 func (y *syncer) effectOfDoubt(kind string) string {
 	if kind == iam.SyncDoubtsRestriction && y.source.hasIncompleteRows {
-		return "Until you restart it, the sync only blocks accounts and follows password changes."
+		return "Until you correct that and restart it, the sync blocks accounts, and holds back most other changes."
 	}
 	return doubtEffects[kind]
 }

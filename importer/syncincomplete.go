@@ -27,6 +27,14 @@ func (t *table) hashOrigin() string {
 	return "hashes " + recordDigest(parts...)
 }
 
+// passwordDateOrigin is a line of the planRecord that identifies the zone of the passwords' dates, if they need one.
+func (s *Source) passwordDateOrigin() string {
+	if t := s.tables[usersShape]; t == nil || !t.readsLocalTime("password_changed_at") {
+		return ""
+	}
+	return "dates " + recordDigest(s.config.RuntimeParams["timezone"])
+}
+
 // readsHashesAsBefore is false if every hash could look changed, as one that has lost its salt does.
 func (y *syncer) readsHashesAsBefore(shape *tableSpec) bool {
 	origin := y.source.tables[shape].hashOrigin()
@@ -42,8 +50,11 @@ func (y *syncer) keepBlocksAndCredentials(r *api.ImportRequest) {
 	r.OnlyCredentials = y.send.commands >= iam.SyncReportsSince
 	r.TrustPasswords = r.OnlyCredentials && y.doubts[iam.SyncDoubtsCopy] == nil
 	readsPasswords := r.OnlyCredentials && y.readsHashesAsBefore(usersShape)
-	if len(users) > 0 && !readsPasswords {
-		y.warnOnce("passwords", "meanwhile, the sync can't follow password changes, so replaced passwords still work in Keystone.")
+	readsDates := strings.Contains(y.send.state.Restrictions, y.source.passwordDateOrigin())
+	if !r.OnlyCredentials {
+		y.warnOnce("passwords", "until the cluster's upgrade is finished, changed passwords, client secrets and locks wait too.")
+	} else if len(users) > 0 && !readsPasswords {
+		y.warnOnce("passwords", "the sync can't read the password hashes as before, so replaced passwords still work in Keystone.")
 	}
 	for i := range users {
 		switch u := &users[i]; {
@@ -51,7 +62,7 @@ func (y *syncer) keepBlocksAndCredentials(r *api.ImportRequest) {
 			r.RefusedUsers = append(r.RefusedUsers, api.ImportUser{ID: u.ID})
 			r.BlockedUsers = append(r.BlockedUsers, u.ID)
 		case r.OnlyCredentials:
-			r.Users = append(r.Users, passwordAndLockOf(u, readsPasswords))
+			r.Users = append(r.Users, credentialsOf(u, readsPasswords, readsDates))
 		}
 	}
 	r.BlockedUsers = distinctNames(r.BlockedUsers)
@@ -63,10 +74,14 @@ func (y *syncer) keepBlocksAndCredentials(r *api.ImportRequest) {
 	}
 }
 
-func passwordAndLockOf(u *api.ImportUser, readsPasswords bool) api.ImportUser {
+func credentialsOf(u *api.ImportUser, readsPasswords, readsDates bool) api.ImportUser {
 	part := api.ImportUser{ID: u.ID, Username: cmp.Or(u.Username, u.ID), Email: u.Email, Active: true}
+	part.MustChangePassword = u.MustChangePassword
+	part.AwaitsFactor = u.AwaitsFactor
 	if readsPasswords {
 		part.PasswordHash = u.PasswordHash
+	}
+	if readsDates {
 		part.PasswordChangedAt = u.PasswordChangedAt
 	}
 	if !slices.Contains(u.UnreadableFields, "locked_until") {

@@ -71,3 +71,16 @@ func TestIncompleteRowsStillChangePasswords(t *testing.T) {
 		})
 	}
 }
+
+func TestTruncatedSmallTableDeletesNothing(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, "CREATE TABLE roles (id int PRIMARY KEY, name text); INSERT INTO roles VALUES (1, 'editor')")
+	o := syncing(t, n)
+	caughtUp(t, database, o)
+	execute(t, database, "TRUNCATE roles")
+	wantError(t, open(t, database).Sync(t.Context(), o), "truncated")
+	awaitDoubts(t, n, o.Name, "empty_table")
+	if _, err := n.Operator().Role(t.Context(), "editor"); err != nil {
+		t.Error(err)
+	}
+}

@@ -139,7 +139,8 @@ func TestEveryKindOfForgottenRule(t *testing.T) {
 func TestUneditedDraftMayBeLeftOut(t *testing.T) {
 	database, n := tenUsers(t)
 	execute(t, database, "ALTER TABLE users ADD banned bool, ADD ban_expires timestamptz",
-		"ALTER TABLE users ADD email_verified_at timestamptz DEFAULT now(), ADD inserted_at timestamp")
+		"ALTER TABLE users ADD email_verified_at timestamptz DEFAULT now(), ADD inserted_at timestamp",
+		"ALTER TABLE users ADD is_superuser bool; UPDATE users SET is_superuser = id = 1")
 	o := syncing(t, n)
 	o.Method = importer.SyncPolling
 	source, err := importer.Inspect(t.Context(), database, importer.Mapping{})

@@ -43,7 +43,8 @@ for all tables. With --method logical, it stops with an error instead.
 
 The command does not stop if the database looks wrong, as with an empty table, a new status column or unusually many
 deleted rows (see --most-deleted). It keeps taking access away, holds back the doubtful changes, and deletes nobody. It
-prints a warning, and "keystone doctor" reports the problem. With --until-idle, it then ends with an error.
+prints a warning, and "keystone doctor" reports the problem. With --until-idle, these three end with an error.
+Other doubts, such as a moved database, may not. So check the result with "keystone import verify".
 
 Because of the replication slot, the database keeps its write-ahead log until Keystone has read it. The log therefore
 grows while this command is not running. While it runs, the command checks the size of the log. Above

@@ -1,0 +1,83 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// parseRuleLine returns the table of a ruleLine, and its last word: an access rule, a field, "query" or "table".
+func parseRuleLine(line string) (shape *tableSpec, subject string) {
+	words := strings.Split(strings.TrimSuffix(line, " "+locatesData), " ")
+	return cmp.Or(specOf(words[min(2, len(words)-1)]), usersShape), words[len(words)-1] // the decisions are about users
+}
+
+func selectsUsers(line string) bool {
+	shape, subject := parseRuleLine(line)
+	return shape == usersShape && (subject == "query" || subject == "table")
+}
+
+// withoutRenamed leaves out the rules whose table or column now has a name that needs no mapping.
+func (s *Source) withoutRenamed(missing, record []string) []string {
+	added := iam.Without(s.mappedRules(), record)
+	return slices.DeleteFunc(missing, func(line string) bool {
+		shape, subject := parseRuleLine(line)
+		t := s.tables[shape]
+		if t == nil || s.canApplyRule(line) {
+			return false
+		}
+		if i := slices.IndexFunc(added, func(other string) bool {
+			otherShape, otherSubject := parseRuleLine(other)
+			return otherShape == shape && otherSubject == subject
+		}); i >= 0 {
+			added = slices.Delete(added, i, i+1)
+			return true
+		}
+		column, _ := t.relation.find(subject)
+		return subject == "table" || (t.reads(subject) && !slices.Contains(record, t.columnDigest(subject, column.category)))
+	})
+}
+
+// needsMissingRule tells whether a dry run gives access that a missing rule may have denied, or spoils the hashes that one has computed.
+func (s *sender) needsMissingRule(ctx context.Context, missing, record []string) bool {
+	rehearse := sync.OnceValues(func() (*Report, error) { return s.rehearse(ctx) })
+	shows := func(isHarmful func(*Report) bool) bool {
+		report, err := rehearse()
+		return err != nil || isHarmful(report)
+	}
+	return slices.ContainsFunc(missing, func(line string) bool {
+		shape, subject := parseRuleLine(line)
+		rule := cmp.Or(restrictingFields[subject], subject)
+		isAboutAccounts := shape == usersShape || shape == clientsShape || shape == appsShape
+		mayFilter := isAboutAccounts && (subject == "query" || subject == "table")
+		switch {
+		case subject == "password_hash" && strings.HasPrefix(line, mappedPrefix+needsNoName):
+			return shows(func(r *Report) bool {
+				return r.Outcome.Changes[iam.ImportLosesSignIn]+r.Outcome.Changes[iam.ImportOtherPassword] > 0
+			})
+		case !mayFilter && !(Access{Rule: rule}).isAccess():
+			return false
+		case shape != usersShape:
+			return shows(func(r *Report) bool { return r.widensAccess() || (rule == accessDeleted && r.Sum().Created > 0) })
+		case subject == "query" && !s.mayHaveSuspendedUsers(ctx), rule == accessDeleted && slices.Contains(record, noDeletedUsers):
+			return false
+		}
+		return shows(func(r *Report) bool { return r.mayGainBy(vanishedRestriction{rule: rule, shape: shape}) })
+	})
+}
+
+// mayHaveSuspendedUsers is false if nobody has left the users' query.
+func (s *sender) mayHaveSuspendedUsers(ctx context.Context) bool {
+	var page api.Users
+	err := s.steadily(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		page, err = c.Users(ctx, client.UserQuery{Suspended: new(true), PerPage: 1})
+		return err
+	})
+	return err != nil || len(page.Users) > 0 || page.NextCursor != nil
+}
