@@ -14,13 +14,13 @@ func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Impor
 // alignPasswordDate makes the date of an imported password comparable with a row that has lost its date, or got it back.
 func (b *importing) alignPasswordDate(u *iam.User, row ImportedUser, rec *iam.Imported) {
 	date := row.User.PasswordChangedAt
+	staysRemoved := rec.NoPassword && row.hasNoPassword()
+	hasChangedUndated := u.PasswordChangedAt == rec.PasswordSet && (rec.PasswordSet != rec.PasswordDate || staysRemoved)
 	switch {
 	case rec.PasswordDate == 0:
-	case u.PasswordChangedAt == rec.PasswordDate:
-		if date == 0 {
-			rec.PasswordSet = rec.PasswordDate
-		}
-	case u.PasswordChangedAt == rec.PasswordSet && date >= rec.PasswordDate && !b.takesRest:
+	case u.PasswordChangedAt == rec.PasswordDate && date == 0:
+		rec.PasswordSet = rec.PasswordDate
+	case hasChangedUndated && date >= rec.PasswordDate && !b.takesRest:
 		u.PasswordChangedAt = date
 		rec.PasswordSet = 0
 	}
@@ -32,7 +32,8 @@ func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imp
 		rec.PasswordDate = u.PasswordChangedAt
 	}
 	hasLostDate := row.User.PasswordChangedAt == 0 && rec.PasswordDate != 0
-	if hasLostDate && u.PasswordChangedAt != rec.PasswordSet && !iam.Unusable(row.User.PasswordHash) {
+	if hasLostDate && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
+		rec.NoPassword = rec.NoPassword && (was.NoPassword || iam.Unusable(u.PasswordHash))
 		rec.Marks = withMarksOf(rec.Marks, was.Marks, userPassword)
 	}
 }

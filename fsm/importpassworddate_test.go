@@ -23,14 +23,15 @@ func TestPasswordsFollowWhileTheirDateIsMissing(t *testing.T) {
 			{"first", first, "second"}, // from an older copy
 			{"rehashed", second, "rehashed"},
 			{iam.UnusableHash, 0, iam.UnusableHash},
-			{"third", second, "third"},
+			{iam.UnusableHash, second + 1, iam.UnusableHash},
+			{"third", second + 2, "third"},
 		} {
 			b := people(with(theirs(3, "cat", step.hash), func(u *iam.User) { u.PasswordChangedAt = step.date }))
 			b.OnlyCredentials = isIncomplete && step.date == 0
 			b.TrustPasswords = b.OnlyCredentials
 			s.bring(b)
 			m.view(func(r *store.Reader) {
-				if u, _ := r.User(id('u', 3)); u.PasswordHash != step.want || (step.date == second && u.PasswordChangedAt != second) {
+				if u, _ := r.User(id('u', 3)); u.PasswordHash != step.want || (step.date >= second && u.PasswordChangedAt != step.date) {
 					t.Errorf("incomplete %t, %+v: got %s of %d", isIncomplete, step, u.PasswordHash, u.PasswordChangedAt)
 				}
 			})
