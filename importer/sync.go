@@ -101,6 +101,7 @@ type syncer struct {
 	deletionsWait   bool             // users are suspended because too many rows were gone, in this run or the last
 	refusedDeletion error            // the *MassDeletionError of the last comparison
 	truncated       []*table         // that may still be empty
+	hadEmptyTable   bool             // the last run did
 	truncation      error            // about the last of them
 	warned          map[string]bool
 	reported        api.ImportSync
@@ -183,6 +184,7 @@ func (y *syncer) resume(ctx context.Context) (err error) {
 		return err
 	}
 	last := cmp.Or(y.send.state.Sync, &api.ImportSync{})
+	y.hadEmptyTable = slices.Contains(last.Doubts, iam.SyncDoubtsEmptyTable)
 	y.deletionsWait = slices.Contains(last.Doubts, iam.SyncDoubtsDeletion) || len(y.o.Confirmed) > 0
 	return nil
 }

@@ -52,8 +52,9 @@ func (y *syncer) gone(ctx context.Context) error {
 		deleted[s] = l.deleted
 		suspended = append(suspended, l.suspended...)
 	}
-	if empty == nil {
+	if empty == nil && y.doubts[iam.SyncDoubtsUnreadable] == nil {
 		y.truncated = nil
+		y.hadEmptyTable = false
 	}
 	y.source.mayLackUsers = false
 	y.refusedDeletion = refused
@@ -92,7 +93,7 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 	if y.admitDeletions(s, len(l.deleted)+len(l.suspended)+waiting, imported) != nil {
 		l.tooMany = &MassDeletionError{Table: s.name, Gone: len(missing), Imported: imported}
 	}
-	wasTruncated := s != tokensShape && slices.ContainsFunc(y.truncated, func(t *table) bool { return t.tableSpec == s })
+	wasTruncated := s != tokensShape && (y.hadEmptyTable || slices.ContainsFunc(y.truncated, func(t *table) bool { return t.tableSpec == s }))
 	deletesUnasked := !isAllowed && (wasTruncated || (s == usersShape && !y.o.DeleteMissing && !y.source.exported))
 	if l.tooMany == nil && !deletesUnasked {
 		return l, nil
@@ -101,6 +102,9 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 	isEmpty, err := y.read.isEmpty(ctx, t)
 	if isEmpty {
 		l.empty = fmt.Errorf("the table %s is empty. Restore its rows, or allow their deletion with --most-deleted %d", t.relation.name, len(missing))
+		if s != usersShape && l.tooMany == nil { // it was truncated, which fails every run with UntilIdle
+			y.truncation = cmp.Or(y.truncation, l.empty)
+		}
 	}
 	return l, err
 }
@@ -108,7 +112,10 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 // reviewTruncated returns a doubt while a truncated table such as user_roles is empty. For the other tables, see lossOf.
 func (y *syncer) reviewTruncated(ctx context.Context) (doubt, err error) {
 	for _, t := range y.truncated {
-		if isEmpty, err := y.read.isEmpty(ctx, t); err != nil || (isEmpty && !t.tableSpec.ofRows()) {
+		if t.tableSpec.ofRows() || y.source.tables[t.tableSpec] == nil {
+			continue
+		}
+		if isEmpty, err := y.read.isEmpty(ctx, t); err != nil || isEmpty {
 			return y.truncation, err
 		}
 	}

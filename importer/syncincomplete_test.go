@@ -79,8 +79,13 @@ func TestTruncatedSmallTableDeletesNothing(t *testing.T) {
 	caughtUp(t, database, o)
 	execute(t, database, "TRUNCATE roles")
 	wantError(t, open(t, database).Sync(t.Context(), o), "truncated")
+	wantError(t, open(t, database).Sync(t.Context(), o), "--most-deleted 1")
 	awaitDoubts(t, n, o.Name, "empty_table")
 	if _, err := n.Operator().Role(t.Context(), "editor"); err != nil {
 		t.Error(err)
+	}
+	o.MaxDeleted = 1
+	if got := caughtUp(t, database, o); got.Deleted != 1 || got.InDoubt {
+		t.Errorf("once the deletion is allowed: %+v", got)
 	}
 }
