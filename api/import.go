@@ -76,6 +76,8 @@ type ImportRequest struct {
 	// and so do new demands for a second factor or a password change. All other changes are left out.
 	// With `trust_passwords`, a new password works if the username or the email address is unchanged.
 	OnlyCredentials bool `json:"only_credentials,omitempty"`
+	// Set to true if you can't read `password_changed_at` for any user. A changed password then replaces one that you imported with a date.
+	UndatedPasswords bool `json:"undated_passwords,omitempty"`
 	// Changes the field `sync` of the import's progress.
 	Sync *ImportSync `json:"sync,omitzero"`
 	// Changes the field `confirmed_copy` of the import's progress.

@@ -49,6 +49,8 @@ type ImportBatch struct {
 	TrustPasswords bool `cbor:"1543,keyasint,omitempty" since:"8"`
 	// OnlyCredentials says that the rows are incomplete; see takeOnlyCredentials.
 	OnlyCredentials bool `cbor:"1545,keyasint,omitempty" since:"8"`
+	// UndatedPasswords tells a missing column from an empty date, which an older copy may have.
+	UndatedPasswords bool `cbor:"1547,keyasint,omitempty" since:"8"`
 	// Sync, ConfirmedCopy and Restrictions change those fields of iam.Import.
 	Sync          *iam.ImportSync `cbor:"1541,keyasint,omitempty" since:"8"`
 	ConfirmedCopy string          `cbor:"1542,keyasint,omitempty" since:"8"`

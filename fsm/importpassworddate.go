@@ -18,7 +18,7 @@ func (b *importing) alignPasswordDate(u *iam.User, row ImportedUser, rec *iam.Im
 	hasChangedUndated := u.PasswordChangedAt == rec.PasswordSet && (rec.PasswordSet != rec.PasswordDate || staysRemoved)
 	switch {
 	case rec.PasswordDate == 0:
-	case u.PasswordChangedAt == rec.PasswordDate && date == 0:
+	case u.PasswordChangedAt == rec.PasswordDate && b.batch.UndatedPasswords:
 		rec.PasswordSet = rec.PasswordDate
 	case hasChangedUndated && date >= rec.PasswordDate && !b.takesRest:
 		u.PasswordChangedAt = date
@@ -31,7 +31,7 @@ func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imp
 	if b.owesPasswordDate(u, row, *rec) {
 		rec.PasswordDate = u.PasswordChangedAt
 	}
-	hasLostDate := row.User.PasswordChangedAt == 0 && rec.PasswordDate != 0
+	hasLostDate := b.batch.UndatedPasswords && rec.PasswordDate != 0
 	if hasLostDate && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
 		rec.NoPassword = rec.NoPassword && (was.NoPassword || iam.Unusable(u.PasswordHash))
 		rec.Marks = withMarksOf(rec.Marks, was.Marks, userPassword)

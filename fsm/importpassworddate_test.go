@@ -27,6 +27,7 @@ func TestPasswordsFollowWhileTheirDateIsMissing(t *testing.T) {
 			{"third", second + 2, "third"},
 		} {
 			b := people(with(theirs(3, "cat", step.hash), func(u *iam.User) { u.PasswordChangedAt = step.date }))
+			b.UndatedPasswords = step.date == 0
 			b.OnlyCredentials = isIncomplete && step.date == 0
 			b.TrustPasswords = b.OnlyCredentials
 			s.bring(b)

@@ -18,6 +18,7 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 		parts[len(parts)-1].WithholdGains = c.WithholdGains
 		parts[len(parts)-1].TrustPasswords = c.TrustPasswords
 		parts[len(parts)-1].OnlyCredentials = c.OnlyCredentials
+		parts[len(parts)-1].UndatedPasswords = c.UndatedPasswords
 	}
 	begin()
 	next := func(row []byte) *ImportBatch {

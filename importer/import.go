@@ -251,6 +251,9 @@ func (s *sender) send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	r.StrictFactors = s.strictFactors
 	r.ExactRoles = s.source != nil && s.source.exported && len(r.Users) > 0
 	remembers := s.commands >= iam.SyncReportsSince // an earlier release rejects these fields
+	if remembers && !r.OnlyCredentials && len(r.Users)+len(r.RefusedUsers) > 0 && !s.source.tables[usersShape].reads("password_changed_at") {
+		r.UndatedPasswords = true
+	}
 	if remembers && s.o.ConfirmsCopy && s.state.ConfirmedCopy != s.source.Location() {
 		r.ConfirmedCopy = s.source.Location()
 	}

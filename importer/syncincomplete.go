@@ -50,7 +50,9 @@ func (y *syncer) keepBlocksAndCredentials(r *api.ImportRequest) {
 	r.OnlyCredentials = y.send.commands >= iam.SyncReportsSince
 	r.TrustPasswords = r.OnlyCredentials && y.doubts[iam.SyncDoubtsCopy] == nil
 	readsPasswords := r.OnlyCredentials && y.readsHashesAsBefore(usersShape)
-	readsDates := strings.Contains(y.send.state.Restrictions, y.source.passwordDateOrigin())
+	readsDates := readsPasswords && y.source.tables[usersShape].reads("password_changed_at") &&
+		strings.Contains(y.send.state.Restrictions, y.source.passwordDateOrigin())
+	r.UndatedPasswords = readsPasswords && !readsDates
 	if !r.OnlyCredentials {
 		y.warnOnce("passwords", "until the cluster's upgrade is finished, changed passwords, client secrets and locks wait too.")
 	} else if len(users) > 0 && !readsPasswords {

@@ -89,3 +89,23 @@ func TestTruncatedSmallTableDeletesNothing(t *testing.T) {
 		t.Errorf("once the deletion is allowed: %+v", got)
 	}
 }
+
+func TestEmptyPasswordDateIsNoMissingColumn(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, "ALTER TABLE users ADD password_changed_at timestamptz DEFAULT '2020-01-01'")
+	importFrom(t, database, options(t, n))
+	other, err := bcrypt.GenerateFromPassword([]byte("another password"), bcrypt.MinCost)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ user, change, works string }{
+		{"user1", "UPDATE users SET password_changed_at = NULL WHERE id = 1", hashedPassword}, // as in an older dump
+		{"user2", "ALTER TABLE users DROP password_changed_at", "another password"},
+	} {
+		execute(t, database, c.change, fmt.Sprintf("UPDATE users SET password_hash = '%s' WHERE username = '%s'", other, c.user))
+		importFrom(t, database, options(t, n))
+		if _, err := n.Operator().Login(t.Context(), api.TokenRequest{Username: c.user, Password: c.works}); err != nil {
+			t.Errorf("%s: %v", c.change, err)
+		}
+	}
+}

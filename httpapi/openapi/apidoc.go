@@ -773,6 +773,7 @@ var apiDoc = map[string]string{
 	"ImportRequest.strict_factors":                       "Changes the field `strict_factors` of the import's progress.",
 	"ImportRequest.sync":                                 "Changes the field `sync` of the import's progress.",
 	"ImportRequest.trust_passwords":                      "With `withhold_gains`, set to true if the source's passwords are beyond doubt. A new password then replaces one that works, if the username and email address are unchanged.",
+	"ImportRequest.undated_passwords":                    "Set to true if you can't read `password_changed_at` for any user. A changed password then replaces one that you imported with a date.",
 	"ImportRequest.withhold_gains":                       "Set to true if you doubt the source. Its users, clients, roles and groups then lose the access that their rows take away, and gain none. New ones are left out, and so are sessions. Send the rows again when the doubt has ended.",
 	"ImportResponse":                                     "The result of importing a batch.",
 	"ImportResponse.access_changes":                      "In a dry run, how many existing users, roles and clients would gain or lose access in each way, such as \"loses_sign_in\".",
