@@ -11,10 +11,11 @@ import (
 
 func TestNodeStopsOnlyWhenItsRemovalIsCommitted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		leader, followers := leaderOf(t, three(t, []int{0, 1, 2}))
-		leaving, needed := followers[0], followers[1]
+		// Only a leader is sure to have its own removal in its log. Raft doesn't send it to a follower while another request is in flight.
+		leaving, followers := leaderOf(t, three(t, []int{0, 1, 2}))
+		needed := followers[0]
 		needed.stop()
-		if leader.Raft().RemoveServer(raft.ServerID(leaving.ID()), 0, 0).Error() == nil {
+		if leaving.Raft().RemoveServer(raft.ServerID(leaving.ID()), 0, 0).Error() == nil {
 			t.Fatal("the removal was committed without a majority")
 		}
 		time.Sleep(10 * time.Second)
