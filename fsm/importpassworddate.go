@@ -11,6 +11,13 @@ func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Impor
 	return b.m.Has(rulePasswordDatesMayLapse) && date != 0 && date == u.PasswordChangedAt && date != rec.PasswordDate
 }
 
+// followsUndatedPassword tells whether a row without a date may replace a dated password. An older copy, in which the date was still
+// empty, must not bring an old password back.
+func (b *importing) followsUndatedPassword(row ImportedUser, rec iam.Imported) bool {
+	isLaterRow := row.User.UpdatedAt > rec.PasswordDate
+	return row.User.PasswordChangedAt == 0 && (b.batch.UndatedPasswords || isLaterRow || row.hasNoPassword())
+}
+
 // alignPasswordDate makes the date of an imported password comparable with a row that has lost its date, or got it back.
 func (b *importing) alignPasswordDate(u *iam.User, row ImportedUser, rec *iam.Imported) {
 	date := row.User.PasswordChangedAt
@@ -18,7 +25,7 @@ func (b *importing) alignPasswordDate(u *iam.User, row ImportedUser, rec *iam.Im
 	hasChangedUndated := u.PasswordChangedAt == rec.PasswordSet && (rec.PasswordSet != rec.PasswordDate || staysRemoved)
 	switch {
 	case rec.PasswordDate == 0:
-	case u.PasswordChangedAt == rec.PasswordDate && b.batch.UndatedPasswords:
+	case u.PasswordChangedAt == rec.PasswordDate && b.followsUndatedPassword(row, *rec):
 		rec.PasswordSet = rec.PasswordDate
 	case hasChangedUndated && date >= rec.PasswordDate && !b.takesRest:
 		u.PasswordChangedAt = date
@@ -31,7 +38,7 @@ func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imp
 	if b.owesPasswordDate(u, row, *rec) {
 		rec.PasswordDate = u.PasswordChangedAt
 	}
-	hasLostDate := b.batch.UndatedPasswords && rec.PasswordDate != 0
+	hasLostDate := row.User.PasswordChangedAt == 0 && rec.PasswordDate != 0
 	if hasLostDate && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
 		rec.NoPassword = rec.NoPassword && (was.NoPassword || iam.Unusable(u.PasswordHash))
 		rec.Marks = withMarksOf(rec.Marks, was.Marks, userPassword)

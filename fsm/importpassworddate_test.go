@@ -39,3 +39,31 @@ func TestPasswordsFollowWhileTheirDateIsMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestPasswordWhoseDateWasEmptied(t *testing.T) {
+	for _, c := range []struct {
+		hash    string
+		updated iam.Time
+		want    string
+	}{
+		{"later", epoch - 2e9, "later"},
+		{"from an older copy", epoch - 4e9, "dated"},
+		{"of unknown age", 0, "dated"},
+		{iam.UnusableHash, 0, iam.UnusableHash},
+	} {
+		m := peopled(t)
+		s := importInto(m)
+		s.bring(people(theirs(3, "cat", "dated")))
+		row := theirs(3, "cat", c.hash)
+		row.User.PasswordChangedAt = 0
+		row.User.UpdatedAt = c.updated
+		s.bring(people(row))
+		m.view(func(r *store.Reader) {
+			u, _ := r.User(row.User.ID)
+			rec, _ := r.Imported(iam.ImportUser, u.ID)
+			if isRecorded := HadHash(rec, c.want); u.PasswordHash != c.want || !isRecorded { // verify relies on the record
+				t.Errorf("%+v: got %s, recorded %t", c, u.PasswordHash, isRecorded)
+			}
+		})
+	}
+}
