@@ -78,6 +78,8 @@ type ImportRequest struct {
 	OnlyCredentials bool `json:"only_credentials,omitempty"`
 	// Set to true if you can't read `password_changed_at` for any user. A changed password then replaces one that you imported with a date.
 	UndatedPasswords bool `json:"undated_passwords,omitempty"`
+	// Set to true to suspend the disabled users in `blocked_users` too. A sync then keeps them while their rows are missing.
+	SuspendDisabled bool `json:"suspend_disabled,omitempty"`
 	// Changes the field `sync` of the import's progress.
 	Sync *ImportSync `json:"sync,omitzero"`
 	// Changes the field `confirmed_copy` of the import's progress.

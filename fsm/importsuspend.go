@@ -14,9 +14,9 @@ func (c *ImportBatch) suspends(r *store.Reader, account BlockedAccount) bool {
 	if account.Kind != iam.ImportUser || account.Disabled {
 		return false
 	}
-	u, _ := r.User(account.ID)
+	u, exists := r.User(account.ID)
 	rec, _ := r.Imported(iam.ImportUser, account.ID)
-	return rec.Source == c.Source && !rec.Suspended && !rec.Unreadable && u.Active && !u.Fed
+	return rec.Source == c.Source && !rec.Suspended && !rec.Unreadable && (u.Active || (exists && c.SuspendDisabled)) && !u.Fed
 }
 
 // ApplyBrake keeps the batch from suspending anybody if the import would exceed its limit. Whatever the rows say explicitly still applies.

@@ -18,8 +18,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// A row that is gone from a plain table is deleted. But a row can leave a view or query and return, and a copy can be incomplete. Such
-// a user is only suspended, unless a column says that the row is deleted, or another row has taken the user's name.
+// A row that is gone from a plain table is deleted. But a row can leave a view or query and return, and a copy or reload can be incomplete.
+// Such a user is only suspended, unless a column says that the row is deleted, or another row has taken the user's name.
 
 // withoutRow returns those of the cluster's IDs for which a table has no row that meets a condition such as table.held.
 func (r *reader) withoutRow(ctx context.Context, s *tableSpec, ids []string, condition string) (map[string]bool, error) {
@@ -79,6 +79,7 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, isAllowed boo
 		return nil, nil, 0, err
 	}
 	isPlain := y.source.tables[usersShape].relation.isTable && !y.o.UnconfirmedCopy && !y.source.mayLackUsers
+	mayBeReloading := y.wasEmptied(usersShape) && !isAllowed
 	var users []missingUser
 	for _, id := range gone {
 		if !missing[id] || (isPlain && y.deletionsWait && isAllowed) {
@@ -92,10 +93,10 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, isAllowed boo
 		isSuspended := slices.Contains(u.SuspendedBy, iam.DoubtOfImport.Sources()[0])
 		switch {
 		case u.ID == "":
-		case isPlain && !isSuspended:
+		case isPlain && !isSuspended && !mayBeReloading:
 			deleted = append(deleted, id)
 		default:
-			users = append(users, missingUser{id: id, username: u.Username, email: u.Email, hasAccess: u.IsActive && !isSuspended})
+			users = append(users, missingUser{id: id, username: u.Username, email: u.Email, needsSuspension: (u.IsActive || isPlain) && !isSuspended})
 		}
 	}
 	reused, err := y.read.reusedNames(ctx, users)
@@ -104,7 +105,7 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, isAllowed boo
 		case reused[u.username] || reused[u.email]:
 			deleted = append(deleted, u.id)
 			continue
-		case u.hasAccess:
+		case u.needsSuspension:
 			suspended = append(suspended, u.id)
 		case isPlain && y.deletionsWait:
 			waiting++
@@ -116,7 +117,7 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, isAllowed boo
 
 type missingUser struct {
 	id, username, email string
-	hasAccess           bool
+	needsSuspension     bool
 }
 
 // reusedNames returns the usernames and email addresses of missing users that other rows of the source have now.
@@ -149,6 +150,7 @@ func (r *reader) reusedNames(ctx context.Context, users []missingUser) (map[stri
 func (y *syncer) suspendMissing(ctx context.Context, ids []string) error {
 	for chunk := range slices.Chunk(ids, y.o.Batch) {
 		b := &batch{request: api.ImportRequest{BlockedUsers: chunk, MostSuspended: math.MaxInt32}}
+		b.request.SuspendDisabled = y.send.commands >= iam.SyncReportsSince
 		if _, err := y.ship(ctx, b, api.ConflictSkip, false); err != nil {
 			return err
 		}

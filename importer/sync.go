@@ -101,7 +101,7 @@ type syncer struct {
 	deletionsWait   bool             // users are suspended because too many rows were gone, in this run or the last
 	refusedDeletion error            // the *MassDeletionError of the last comparison
 	truncated       []*table         // that may still be empty
-	hadEmptyTable   bool             // the last run did
+	hadEmptyTable   bool             // at the last comparison, which may be that of an earlier run
 	truncation      error            // about the last of them
 	warned          map[string]bool
 	reported        api.ImportSync

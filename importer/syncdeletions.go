@@ -56,6 +56,7 @@ func (y *syncer) gone(ctx context.Context) error {
 		y.truncated = nil
 		y.hadEmptyTable = false
 	}
+	y.hadEmptyTable = y.hadEmptyTable || empty != nil
 	y.source.mayLackUsers = false
 	y.refusedDeletion = refused
 	y.deletionsWait = tooMany != nil
@@ -93,8 +94,7 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 	if y.admitDeletions(s, len(l.deleted)+len(l.suspended)+waiting, imported) != nil {
 		l.tooMany = &MassDeletionError{Table: s.name, Gone: len(missing), Imported: imported}
 	}
-	wasTruncated := s != tokensShape && (y.hadEmptyTable || slices.ContainsFunc(y.truncated, func(t *table) bool { return t.tableSpec == s }))
-	deletesUnasked := !isAllowed && (wasTruncated || (s == usersShape && !y.o.DeleteMissing && !y.source.exported))
+	deletesUnasked := !isAllowed && (y.wasEmptied(s) || (s == usersShape && !y.o.DeleteMissing && !y.source.exported))
 	if l.tooMany == nil && !deletesUnasked {
 		return l, nil
 	}
@@ -107,6 +107,11 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 		}
 	}
 	return l, err
+}
+
+// wasEmptied tells whether the table may have been empty at the last comparison, or since.
+func (y *syncer) wasEmptied(s *tableSpec) bool {
+	return s != tokensShape && (y.hadEmptyTable || slices.ContainsFunc(y.truncated, func(t *table) bool { return t.tableSpec == s }))
 }
 
 // reviewTruncated returns a doubt while a truncated table such as user_roles is empty. For the other tables, see lossOf.

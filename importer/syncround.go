@@ -128,7 +128,11 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 func (y *syncer) copyChanges(ctx context.Context, conn *pgx.Conn, now taken) error {
 	for _, t := range now.truncated {
 		y.truncated = append(y.truncated, t)
-		y.truncation = fmt.Errorf("the table %s was truncated in the source. If that was a mistake, restore its rows. Otherwise run the sync again, and follow its advice", t.relation.name)
+		next := "run the sync again, and follow its advice"
+		if !t.tableSpec.ofRows() {
+			next = "restart the sync, which then removes them from Keystone too"
+		}
+		y.truncation = fmt.Errorf("the table %s was truncated in the source. If that was a mistake, restore its rows. Otherwise %s", t.relation.name, next)
 	}
 	if !now.everything {
 		if err := y.apply(ctx, conn, now.rows); !errors.As(err, new(*MassDeletionError)) {

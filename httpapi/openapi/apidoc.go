@@ -771,6 +771,7 @@ var apiDoc = map[string]string{
 	"ImportRequest.scopes":                               "The scopes to import.",
 	"ImportRequest.source":                               "The name of the import. Keystone stores the import's cursor (its position in the source) under this name.",
 	"ImportRequest.strict_factors":                       "Changes the field `strict_factors` of the import's progress.",
+	"ImportRequest.suspend_disabled":                     "Set to true to suspend the disabled users in `blocked_users` too. A sync then keeps them while their rows are missing.",
 	"ImportRequest.sync":                                 "Changes the field `sync` of the import's progress.",
 	"ImportRequest.trust_passwords":                      "With `withhold_gains`, set to true if the source's passwords are beyond doubt. A new password then replaces one that works, if the username and email address are unchanged.",
 	"ImportRequest.undated_passwords":                    "Set to true if you can't read `password_changed_at` for any user. A changed password then replaces one that you imported with a date.",

@@ -1,0 +1,40 @@
+package importer_test
+
+import (
+	"testing"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/importer"
+)
+
+func TestReloadInStepsDeletesNobody(t *testing.T) {
+	for _, method := range []string{importer.SyncLogical, importer.SyncPolling} {
+		for _, loss := range []string{"TRUNCATE users", "DELETE FROM users", "DELETE FROM users WHERE id < 10"} {
+			t.Run(method+"/"+loss, func(t *testing.T) {
+				database, n := tenUsers(t)
+				o := syncing(t, n)
+				o.Method = method
+				caughtUp(t, database, o)
+				if _, err := n.Operator().UpdateUser(t.Context(), "user1", api.UpdateUserRequest{IsActive: new(false)}); err != nil {
+					t.Fatal(err)
+				}
+				execute(t, database, "CREATE SCHEMA saved; CREATE TABLE saved.rows AS TABLE users", loss)
+				wantError(t, open(t, database).Sync(t.Context(), o), "--most-deleted")
+
+				execute(t, database, "INSERT INTO users SELECT * FROM saved.rows WHERE id > 2 ON CONFLICT DO NOTHING")
+				for range 2 {
+					caughtUp(t, database, o)
+					wantShutOut(t, n, "user1 disabled, user2 suspended")
+				}
+				execute(t, database, "INSERT INTO users SELECT * FROM saved.rows WHERE id <= 2")
+				caughtUp(t, database, o)
+				wantShutOut(t, n, "user1 disabled")
+
+				execute(t, database, "DELETE FROM users WHERE id <= 2")
+				if got := caughtUp(t, database, o); got.Deleted != 2 {
+					t.Errorf("an ordinary deletion after the reload: %+v", got)
+				}
+			})
+		}
+	}
+}
