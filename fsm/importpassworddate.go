@@ -15,7 +15,8 @@ func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Impor
 // empty, must not bring an old password back.
 func (b *importing) followsUndatedPassword(row ImportedUser, rec iam.Imported) bool {
 	isLaterRow := row.User.UpdatedAt > rec.PasswordDate
-	return row.User.PasswordChangedAt == 0 && (b.batch.UndatedPasswords || isLaterRow || row.hasNoPassword())
+	isUndatedRemoval := row.User.UpdatedAt == 0 && row.hasNoPassword()
+	return row.User.PasswordChangedAt == 0 && (b.batch.UndatedPasswords || isLaterRow || isUndatedRemoval)
 }
 
 // alignPasswordDate makes the date of an imported password comparable with a row that has lost its date, or got it back.

@@ -48,6 +48,7 @@ func TestPasswordWhoseDateWasEmptied(t *testing.T) {
 	}{
 		{"later", epoch - 2e9, "later"},
 		{"from an older copy", epoch - 4e9, "dated"},
+		{iam.UnusableHash, epoch - 4e9, "dated"},
 		{"of unknown age", 0, "dated"},
 		{iam.UnusableHash, 0, iam.UnusableHash},
 	} {

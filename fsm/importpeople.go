@@ -251,6 +251,8 @@ func (b *importing) password(u *iam.User, source, old iam.User, changed bool, re
 		newer, when = old.PasswordChangedAt != rec.PasswordSet, b.m.At
 	}
 	switch {
+	case newer && source.PasswordChangedAt == 0 && rec.PasswordDate != 0 && old.PasswordChangedAt == rec.PasswordDate:
+		b.note("password_hash", "the password was not imported, because it may be an old one. If it is current, set password_changed_at in the source")
 	case newer:
 		b.note("password_hash", b.m.wording("a password that is newer was set here and stays",
 			"the password was not imported, because the user has a newer password in Keystone"))
