@@ -70,7 +70,7 @@ func (s *sender) askCommandVersion(ctx context.Context) error {
 
 // sortGoneUsers decides about the users whom a comparison did not find. A user who is suspended already stays so, because the operator
 // may count on their return. But if a mass deletion has suspended them, they are waiting until the operator has allowed it.
-func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, isAllowed bool) (deleted, suspended []string, waiting int, err error) {
+func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int, isAllowed bool) (deleted, suspended []string, waiting int, err error) {
 	if len(gone) == 0 || y.o.DeleteMissing || y.source.exported || y.send.commands < iam.SuspensionsSince { // an export writes all rows in one transaction
 		return gone, nil, 0, nil
 	}
@@ -79,7 +79,7 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, isAllowed boo
 		return nil, nil, 0, err
 	}
 	isPlain := y.source.tables[usersShape].relation.isTable && !y.o.UnconfirmedCopy && !y.source.mayLackUsers
-	mayBeReloading := y.wasEmptied(usersShape) && !isAllowed
+	mayBeReloading := y.wasEmptied(usersShape) && (len(gone) < imported || !isAllowed)
 	var users []missingUser
 	for _, id := range gone {
 		if !missing[id] || (isPlain && y.deletionsWait && isAllowed) {

@@ -87,7 +87,7 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 	l.deleted = missing
 	waiting := 0
 	if s == usersShape {
-		if l.deleted, l.suspended, waiting, err = y.sortGoneUsers(ctx, missing, isAllowed); err != nil {
+		if l.deleted, l.suspended, waiting, err = y.sortGoneUsers(ctx, missing, imported, isAllowed); err != nil {
 			return l, err
 		}
 	}

@@ -14,6 +14,9 @@ func TestReloadInStepsDeletesNobody(t *testing.T) {
 				database, n := tenUsers(t)
 				o := syncing(t, n)
 				o.Method = method
+				if loss == "TRUNCATE users" {
+					o.MaxDeleted = 2 // a standing limit confirms nothing
+				}
 				caughtUp(t, database, o)
 				if _, err := n.Operator().UpdateUser(t.Context(), "user1", api.UpdateUserRequest{IsActive: new(false)}); err != nil {
 					t.Fatal(err)
