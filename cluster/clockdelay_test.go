@@ -24,3 +24,17 @@ func TestLateAnswerBlamesNoClock(t *testing.T) {
 		}
 	}
 }
+
+func TestHeldUpThreadDoesNotShiftTheTime(t *testing.T) {
+	for _, delay := range []time.Duration{0, 3 * time.Millisecond, time.Second} {
+		var passed time.Duration
+		l := &leases{clock: func() time.Duration { return passed }, day: func() time.Duration {
+			passed = delay
+			return time.Hour + passed
+		}}
+		l.own.Agree(l.readBothClocks())
+		if ahead := l.own.Day(l.now()) - l.day(); ahead != 0 {
+			t.Errorf("after a delay of %s, the time is %s ahead", delay, ahead)
+		}
+	}
+}

@@ -68,11 +68,24 @@ func newLeases(c *Config, nodeID string, m *members, client *rpcClient, d *disk)
 	if l.glance = c.glance; l.glance == nil {
 		l.glance = c.Clock
 	}
-	l.own.Agree(l.now(), l.day())
+	l.own.Agree(l.readBothClocks())
 	return l
 }
 
 func (l *leases) now() lease.Stamp { return lease.Stamp(l.clock()) }
+
+// readBothClocks reads the lease clock and the time of day at the same moment. If the thread is held up between the two, it tries again.
+// Otherwise this node's time would be ahead by that delay, and a later sign-in on another node could get an earlier date.
+func (l *leases) readBothClocks() (now lease.Stamp, day time.Duration) {
+	const tries = 5
+	for range tries {
+		now, day = l.now(), l.day()
+		if now.Until(l.now()) < clockTolerance {
+			break
+		}
+	}
+	return now, day
+}
 
 // term is raft's, which never falls.
 func (l *leases) term() uint64 {
@@ -136,7 +149,7 @@ func (l *leases) run(ctx context.Context) {
 // watch compares the lease clock with the wall clock. They diverge when the time is set, or when a hypervisor freezes the machine. After
 // a freeze, the node would otherwise treat an expired lease as valid.
 func (l *leases) watch() {
-	now, day := l.now(), l.day()
+	now, day := l.readBothClocks()
 	l.keepTimeRunning(now, day)
 	l.slowDown(now, day)
 	if jump := l.own.Watch(now, day); jump != 0 {
@@ -272,7 +285,7 @@ func (l *leases) clockTrouble() error {
 	if by := l.fsm.Time().Sub(0) - l.own.Day(l.now()); l.behindState() {
 		return errBehindState(by)
 	}
-	if err := l.checkJump(l.now(), l.day()); err != nil {
+	if err := l.checkJump(l.readBothClocks()); err != nil {
 		return err
 	}
 	switch by := l.apart.load(); {
