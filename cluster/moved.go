@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -139,10 +140,17 @@ const settlePause = 100 * time.Millisecond
 // the name of a follower without its lock after an answer to entries (updateLastAppended), which is a race with the
 // change: so the member is sent none meanwhile. Heartbeats go on.
 func (m *members) settle(ctx context.Context, closed <-chan struct{}, nodeID, address string) error {
+	// raft accepts a change only after the leader's first entry and the previous change are committed. That may need this member.
+	if err := await(ctx, closed, m.raft.Load().Barrier(time.Second)); err != nil {
+		return err
+	}
 	m.moved.pause(nodeID)
 	defer m.moved.pause("")
 	if !waitFor(ctx, settlePause) {
 		return ctx.Err()
+	}
+	if !slices.Equal(m.servers(), m.committedServers()) { // see settleOwnAddress; the member asks again
+		return errors.New("another address is being saved")
 	}
 	future := m.raft.Load().AddNonvoter(raft.ServerID(nodeID), raft.ServerAddress(address), 0, time.Second)
 	changed := make(chan error, 1)

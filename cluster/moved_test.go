@@ -1,7 +1,11 @@
 package cluster_test
 
 import (
+	"context"
+	"net"
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
@@ -105,4 +109,41 @@ func TestFirstNodeMovesLast(t *testing.T) {
 		nodes[0].ready()
 		nodes[0].put("after")
 	})
+}
+
+// TestMajorityMovesOverASlowLink lets a member report its address before the new leader's first commit, which needs that member.
+func TestMajorityMovesOverASlowLink(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		leader, others := leaderOf(t, three(t, []int{0, 1, 2}))
+		lagging := others[0]
+		lagging.stop()
+		for i := range 600 {
+			leader.put("missed." + strconv.Itoa(i))
+		}
+		others[1].stop()
+		leader.stop()
+		nodes := []*node{leader, lagging}
+		after := peers(t, 2)
+		for i, n := range nodes {
+			n.conf.Bind, n.conf.Initial = after[i].Address, nil
+			n.conf.Join = []string{after[1-i].Address}
+			n.conf.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+				conn, err := network.Dialer("127.0.0.1")(ctx, address)
+				return delayedConn{conn}, err
+			}
+			nodes[i] = start(t, n.conf)
+		}
+		for _, n := range nodes {
+			testwait.Until(t, "the majority has saved its addresses", func() bool { return knows(t, n, nodes) })
+			n.put("after." + n.conf.Name)
+		}
+	})
+}
+
+type delayedConn struct{ net.Conn }
+
+func (c delayedConn) Read(into []byte) (int, error) {
+	n, err := c.Conn.Read(into)
+	time.Sleep(20 * time.Millisecond)
+	return n, err
 }
