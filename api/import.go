@@ -78,8 +78,9 @@ type ImportRequest struct {
 	OnlyCredentials bool `json:"only_credentials,omitempty"`
 	// Set to true if you can't read `password_changed_at` for any user. A changed password then replaces one that you imported with a date.
 	UndatedPasswords bool `json:"undated_passwords,omitempty"`
-	// Set to true to suspend the disabled users in `blocked_users` too. A sync then keeps them while their rows are missing.
-	SuspendDisabled bool `json:"suspend_disabled,omitempty"`
+	// Set to true if the rows of `blocked_users` are gone from the source. That also suspends users who are disabled, or whom an administrator
+	// enabled while their row was unreadable.
+	RowsMissing bool `json:"rows_missing,omitempty"`
 	// Changes the field `sync` of the import's progress.
 	Sync *ImportSync `json:"sync,omitzero"`
 	// Changes the field `confirmed_copy` of the import's progress.
@@ -326,4 +327,6 @@ type Imports struct {
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
 	Next string   `json:"next,omitempty"` // To get the next page, send this value in the parameter `after`. Absent on the last page.
+	// The users in `ids` whom the import has suspended or reported as missing since their last valid row, even if they can sign in now.
+	InDoubt []string `json:"in_doubt,omitempty"`
 }

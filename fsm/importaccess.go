@@ -24,7 +24,7 @@ func (b *importing) sameAccess(row ImportedUser, rec iam.Imported) bool {
 	if !b.m.Has(ruleImportsFollowAccess) {
 		return true
 	}
-	if rec.Suspended != row.Suspended || (b.m.Has(ruleFactorOwnersAreRecorded) && rec.LeftFactor != row.LeavesFactor) {
+	if rec.Missing || rec.Suspended != row.Suspended || (b.m.Has(ruleFactorOwnersAreRecorded) && rec.LeftFactor != row.LeavesFactor) {
 		return false
 	}
 	return rec.LockedUntil == row.User.LockedUntil && rec.NoPassword == row.hasNoPassword() && rec.AwaitsFactor == row.User.AwaitsFactor &&

@@ -25,6 +25,8 @@ func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 		return
 	}
 	was, _ := b.known(iam.ImportUser, old.ID)
+	p := partsOfUser(row)
+	b.dropOutdatedPassword(&row, p, was)
 	b.alignPasswordDate(&old, row, &was)
 	u, rec := old, was
 	if row.User.LockedUntil > rec.LockedUntil {
@@ -40,7 +42,7 @@ func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 		u.AwaitsFactor = u.AwaitsFactor || !b.hasOwnFactor(u.ID, nil)
 		rec.AwaitsFactor = u.AwaitsFactor
 	}
-	b.takeChangedPassword(&u, row, &rec)
+	b.takeChangedPassword(&u, row, p.marks, &rec)
 	if sameRow(old, u) || keepAnAdmin(b.tx, old, u) != nil {
 		return
 	}
@@ -54,8 +56,7 @@ func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 }
 
 // takeChangedPassword ends a password that the source has replaced or removed. The new one works if one name shows that it is the same person's.
-func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, rec *iam.Imported) {
-	marks := partsOfUser(row).marks
+func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, marks []byte, rec *iam.Imported) {
 	isChanged := markAt(marks, userPassword) != markAt(rec.Marks, userPassword) && !bytes.Equal(row.Hash, untoldDigest[:])
 	if !isChanged || iam.Unusable(u.PasswordHash) {
 		return

@@ -5,6 +5,8 @@ import "github.com/keystone-auth/keystone/internal/iam"
 // rulePasswordDatesMayLapse: a source that stops dating its passwords, for a while or for good, can still replace those that it has brought.
 const rulePasswordDatesMayLapse versionRule = 8
 
+const passwordMayBeOld = "the password was not imported, because it may be an old one. If it is current, set password_changed_at in the source"
+
 // owesPasswordDate tells whether the user's password has the row's date, and the record does not say so yet.
 func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Imported) bool {
 	date := row.User.PasswordChangedAt
@@ -17,6 +19,30 @@ func (b *importing) followsUndatedPassword(row ImportedUser, rec iam.Imported) b
 	isLaterRow := row.User.UpdatedAt > rec.PasswordDate
 	isUndatedRemoval := row.User.UpdatedAt == 0 && row.hasNoPassword()
 	return row.User.PasswordChangedAt == 0 && (b.batch.UndatedPasswords || isLaterRow || isUndatedRemoval)
+}
+
+// predatesUndatedPassword tells whether the row comes from an older copy than the password that has lost its date. Many applications
+// leave updated_at empty until a row's first change.
+func (b *importing) predatesUndatedPassword(row ImportedUser, rec iam.Imported) bool {
+	hasNoDates := b.batch.UndatedPasswords && row.User.UpdatedAt == 0
+	isOlderRow := rec.UndatedRowTime != 0 && row.User.UpdatedAt < rec.UndatedRowTime
+	return isOlderRow && !hasNoDates && row.User.PasswordChangedAt <= rec.PasswordDate
+}
+
+// dropOutdatedPassword keeps a row of an older copy from changing the password, or what is recorded about it.
+func (b *importing) dropOutdatedPassword(row *ImportedUser, p *columnGroups, rec iam.Imported) (differed bool) {
+	if !b.predatesUndatedPassword(*row, rec) {
+		return false
+	}
+	differed = p.changed(rec.Marks, userPassword)
+	p.marks = withMarksOf(p.marks, rec.Marks, userPassword)
+	row.User.PasswordHash = iam.UnusableHash
+	row.User.PasswordChangedAt = 0
+	row.Hash = untoldDigest[:]
+	if rec.NoPassword {
+		row.Hash = noPasswordDigest[:]
+	}
+	return differed
 }
 
 // alignPasswordDate makes the date of an imported password comparable with a row that has lost its date, or got it back.
@@ -40,6 +66,13 @@ func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imp
 		rec.PasswordDate = u.PasswordChangedAt
 	}
 	hasLostDate := row.User.PasswordChangedAt == 0 && rec.PasswordDate != 0
+	switch {
+	case hasLostDate && rec.PasswordSet != 0:
+		rec.UndatedRowTime = max(rec.UndatedRowTime, row.User.UpdatedAt)
+	case rec.UndatedRowTime != 0 && row.User.PasswordChangedAt == u.PasswordChangedAt: // the date is back
+		rec.UndatedRowTime = 0
+		rec.PasswordSet = 0
+	}
 	if hasLostDate && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
 		rec.NoPassword = rec.NoPassword && (was.NoPassword || iam.Unusable(u.PasswordHash))
 		rec.Marks = withMarksOf(rec.Marks, was.Marks, userPassword)

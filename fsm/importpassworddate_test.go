@@ -68,3 +68,46 @@ func TestPasswordWhoseDateWasEmptied(t *testing.T) {
 		})
 	}
 }
+
+func TestOlderCopyDoesNotReplaceAnUndatedPassword(t *testing.T) {
+	const early, dated, emptied, late = epoch - 4e9, epoch - 3e9, epoch - 2e9, epoch - 1e9
+	type version struct {
+		hash          string
+		date, updated iam.Time
+	}
+	for _, current := range []string{"dated", "current", iam.UnusableHash} {
+		for _, isIncomplete := range []bool{false, true} {
+			m := peopled(t)
+			s := importInto(m)
+			bring := func(v version, onlyCredentials bool, want string) {
+				t.Helper()
+				row := theirs(3, "cat", v.hash)
+				row.User.PasswordChangedAt = v.date
+				row.User.UpdatedAt = v.updated
+				s.bring(ImportBatch{Users: []ImportedUser{row}, OnlyCredentials: onlyCredentials, TrustPasswords: onlyCredentials})
+				m.view(func(r *store.Reader) {
+					u, _ := r.User(row.User.ID)
+					if rec, _ := r.Imported(iam.ImportUser, u.ID); u.PasswordHash != want || !HadHash(rec, want) {
+						t.Errorf("%s, incomplete %t, %+v: got %s, recorded %t", current, isIncomplete, v, u.PasswordHash, HadHash(rec, want))
+					}
+				})
+			}
+			bring(version{"dated", dated, dated}, false, "dated")
+			bring(version{current, 0, emptied}, false, current)
+			for _, older := range []version{
+				{"dated", dated, dated},
+				{"dated", dated, 0},
+				{"first", early, early},
+				{"first", 0, early},
+				{"first", 0, 0},
+				{iam.UnusableHash, 0, early},
+				{"between", 0, emptied - 1},
+			} {
+				bring(older, isIncomplete, current)
+			}
+			bring(version{"next", 0, emptied + 1}, false, "next")
+			bring(version{"dated again", late, 0}, false, "dated again")
+			bring(version{"first", 0, early}, isIncomplete, "dated again")
+		}
+	}
+}

@@ -55,6 +55,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	if row.User.Extended() || len(rec.Marks) > userExtension*markBytes {
 		p.add(string(store.Encode(iam.Profile{}.WithExtension(row.User.Profile))))
 	}
+	hasOutdatedPassword := b.dropOutdatedPassword(&row, p, rec)
 	old, exists := b.tx.User(id)
 	row.User.AwaitsFactor = row.User.AwaitsFactor || (row.LeavesFactor && !b.keepsImportedFactor(row, rec))
 	row.User.Groups = groupStandIns(row.Groups)
@@ -64,7 +65,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	}
 	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
 		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(id, row.Posix) && slices.Equal(sshKeyIDs(row.SSHKeys), rec.SSHKeys) &&
-		b.sameAccess(row, rec) && !b.outlivesSource(old, row, rec) && !b.owesPasswordDate(old, row, rec)
+		b.sameAccess(row, rec) && !b.outlivesSource(old, row, rec) && !b.owesPasswordDate(old, row, rec) && !hasOutdatedPassword
 	switch {
 	case exists && known && same && (!b.mends(old.PasswordHash, row.User.PasswordHash) || b.revivesPassword(old, row.User, false, rec)):
 		b.done(iam.ImportUser, id, iam.ImportUnchanged)
@@ -86,6 +87,9 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	rec.Kind, rec.ID = iam.ImportUser, id
 	was := rec
 	u := b.merged(row, old, exists, p, &rec)
+	if hasOutdatedPassword {
+		b.note("password_hash", passwordMayBeOld)
+	}
 	userDetails.merge(&u, &row.User, rec.Details, marks)
 	b.joinGroups(&u, old, row, rec.Details, marks)
 	b.takeMemberships(&u, old, row, &rec)
@@ -252,7 +256,7 @@ func (b *importing) password(u *iam.User, source, old iam.User, changed bool, re
 	}
 	switch {
 	case newer && source.PasswordChangedAt == 0 && rec.PasswordDate != 0 && old.PasswordChangedAt == rec.PasswordDate:
-		b.note("password_hash", "the password was not imported, because it may be an old one. If it is current, set password_changed_at in the source")
+		b.note("password_hash", passwordMayBeOld)
 	case newer:
 		b.note("password_hash", b.m.wording("a password that is newer was set here and stays",
 			"the password was not imported, because the user has a newer password in Keystone"))

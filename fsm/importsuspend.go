@@ -16,7 +16,8 @@ func (c *ImportBatch) suspends(r *store.Reader, account BlockedAccount) bool {
 	}
 	u, exists := r.User(account.ID)
 	rec, _ := r.Imported(iam.ImportUser, account.ID)
-	return rec.Source == c.Source && !rec.Suspended && !rec.Unreadable && (u.Active || (exists && c.SuspendDisabled)) && !u.Fed
+	isNewDoubt := !rec.Suspended || (c.RowsMissing && !rec.Missing)
+	return rec.Source == c.Source && isNewDoubt && !rec.Unreadable && (u.Active || (exists && c.RowsMissing)) && !u.Fed
 }
 
 // ApplyBrake keeps the batch from suspending anybody if the import would exceed its limit. Whatever the rows say explicitly still applies.
@@ -129,6 +130,11 @@ func (b *importing) suspendBlocked(account BlockedAccount) (outcome, reason stri
 	}
 	old, _ := b.tx.User(account.ID)
 	rec, _ := b.known(iam.ImportUser, account.ID)
+	if b.batch.RowsMissing && !rec.Missing { // also for a user who can't be suspended yet
+		rec.Missing = true
+		rec.Suspended = old.SuspendedBy(iam.DoubtOfImport)
+		b.remember(rec)
+	}
 	u := old
 	if refusal := b.suspendUser(&u, &rec); refusal != "" {
 		return iam.ImportUnchanged, refusal
@@ -155,6 +161,7 @@ func (b *importing) suspendUser(u *iam.User, rec *iam.Imported) (refusal string)
 
 // followSuspension suspends a user whom the source has suspended. Any other valid row ends the import's suspension.
 func (b *importing) followSuspension(u *iam.User, row ImportedUser, rec *iam.Imported) {
+	rec.Missing = false
 	switch {
 	case row.Suspended && !rec.Suspended:
 		if refusal := b.suspendUser(u, rec); refusal != "" {

@@ -68,8 +68,8 @@ func (s *sender) askCommandVersion(ctx context.Context) error {
 	return s.refusal(err)
 }
 
-// sortGoneUsers decides about the users whom a comparison did not find. A user who is suspended already stays so, because the operator
-// may count on their return. But if a mass deletion has suspended them, they are waiting until the operator has allowed it.
+// sortGoneUsers decides about the users whom a comparison did not find. A user whom the import has suspended is kept, even if enabled since,
+// because the operator may count on their return. But if a mass deletion has suspended them, they wait until it is allowed.
 func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int, isAllowed bool) (deleted, suspended []string, waiting int, err error) {
 	if len(gone) == 0 || y.o.DeleteMissing || y.source.exported || y.send.commands < iam.SuspensionsSince { // an export writes all rows in one transaction
 		return gone, nil, 0, nil
@@ -78,6 +78,11 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int,
 	if err != nil {
 		return nil, nil, 0, err
 	}
+	known, err := y.send.importedRows(ctx, y.o.Name, usersShape, math.MaxInt)
+	if err != nil {
+		return nil, nil, 0, &clusterError{err}
+	}
+	slices.Sort(known.InDoubt)
 	isPlain := y.source.tables[usersShape].relation.isTable && !y.o.UnconfirmedCopy && !y.source.mayLackUsers
 	mayBeReloading := y.wasEmptied(usersShape) && (len(gone) < imported || !isAllowed)
 	var users []missingUser
@@ -91,9 +96,10 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int,
 			return nil, nil, 0, &clusterError{err}
 		}
 		isSuspended := slices.Contains(u.SuspendedBy, iam.DoubtOfImport.Sources()[0])
+		_, isInDoubt := slices.BinarySearch(known.InDoubt, id)
 		switch {
 		case u.ID == "":
-		case isPlain && !isSuspended && !mayBeReloading:
+		case isPlain && !isSuspended && !isInDoubt && !mayBeReloading:
 			deleted = append(deleted, id)
 		default:
 			users = append(users, missingUser{id: id, username: u.Username, email: u.Email, needsSuspension: (u.IsActive || isPlain) && !isSuspended})
@@ -150,7 +156,7 @@ func (r *reader) reusedNames(ctx context.Context, users []missingUser) (map[stri
 func (y *syncer) suspendMissing(ctx context.Context, ids []string) error {
 	for chunk := range slices.Chunk(ids, y.o.Batch) {
 		b := &batch{request: api.ImportRequest{BlockedUsers: chunk, MostSuspended: math.MaxInt32}}
-		b.request.SuspendDisabled = y.send.commands >= iam.SyncReportsSince
+		b.request.RowsMissing = y.send.commands >= iam.SyncReportsSince && y.source.tables[usersShape].relation.isTable
 		if _, err := y.ship(ctx, b, api.ConflictSkip, false); err != nil {
 			return err
 		}
@@ -159,16 +165,23 @@ func (y *syncer) suspendMissing(ctx context.Context, ids []string) error {
 }
 
 // importedIDs returns the IDs of up to most rows that an import has brought.
-func (s *sender) importedIDs(ctx context.Context, name string, of *tableSpec, most int) (ids []string, err error) {
+func (s *sender) importedIDs(ctx context.Context, name string, of *tableSpec, most int) ([]string, error) {
+	rows, err := s.importedRows(ctx, name, of, most)
+	return rows.IDs[:min(len(rows.IDs), most)], err
+}
+
+// importedRows joins pages until it has enough rows.
+func (s *sender) importedRows(ctx context.Context, name string, of *tableSpec, enough int) (rows api.ImportedRows, err error) {
 	for after := ""; ; {
 		var page api.ImportedRows
 		err := s.steadily(ctx, func(ctx context.Context, c *client.Client) (err error) {
 			page, err = c.ImportedRows(ctx, name, of.kind, after)
 			return err
 		})
-		ids = append(ids, page.IDs...)
-		if err != nil || page.Next == "" || len(ids) >= most {
-			return ids[:min(len(ids), most)], s.refusal(err)
+		rows.IDs = append(rows.IDs, page.IDs...)
+		rows.InDoubt = append(rows.InDoubt, page.InDoubt...)
+		if err != nil || page.Next == "" || len(rows.IDs) >= enough {
+			return rows, s.refusal(err)
 		}
 		after = page.Next
 	}

@@ -82,6 +82,7 @@ func credentialsOf(u *api.ImportUser, readsPasswords, readsDates bool) api.Impor
 	part.AwaitsFactor = u.AwaitsFactor
 	if readsPasswords {
 		part.PasswordHash = u.PasswordHash
+		part.UpdatedAt = u.UpdatedAt
 	}
 	if readsDates {
 		part.PasswordChangedAt = u.PasswordChangedAt

@@ -41,3 +41,48 @@ func TestReloadInStepsDeletesNobody(t *testing.T) {
 		}
 	}
 }
+
+func TestUserWhoIsEnabledDuringAReloadIsKept(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	caughtUp(t, database, o)
+	execute(t, database, "CREATE SCHEMA saved; CREATE TABLE saved.rows AS TABLE users; TRUNCATE users")
+	wantError(t, open(t, database).Sync(t.Context(), o), "--most-deleted")
+	execute(t, database, "INSERT INTO users SELECT * FROM saved.rows WHERE id > 2")
+	caughtUp(t, database, o)
+
+	if _, err := n.Operator().UpdateUser(t.Context(), "user1", api.UpdateUserRequest{IsActive: new(true)}); err != nil {
+		t.Fatal(err)
+	}
+	if got := caughtUp(t, database, o); got.Deleted != 0 {
+		t.Errorf("while the row is missing: %+v", got)
+	}
+	wantShutOut(t, n, "user2 suspended")
+
+	execute(t, database, "INSERT INTO users SELECT * FROM saved.rows WHERE id <= 2")
+	caughtUp(t, database, o)
+	execute(t, database, "DELETE FROM users WHERE id <= 2")
+	if got := caughtUp(t, database, o); got.Deleted != 2 {
+		t.Errorf("an ordinary deletion after the reload: %+v", got)
+	}
+}
+
+func TestUserWhoWasEnabledDespiteAnUnreadableRowLosesAccessWithIt(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	caughtUp(t, database, o)
+	execute(t, database, "UPDATE users SET locked_until = 'soon' WHERE id = 1")
+	caughtUp(t, database, o)
+	wantShutOut(t, n, "user1 suspended")
+	if _, err := n.Operator().UpdateUser(t.Context(), "user1", api.UpdateUserRequest{IsActive: new(true)}); err != nil {
+		t.Fatal(err)
+	}
+	caughtUp(t, database, o)
+	wantShutOut(t, n, "")
+
+	execute(t, database, "DELETE FROM users WHERE id = 1")
+	caughtUp(t, database, o)
+	wantShutOut(t, n, "user1 suspended")
+}

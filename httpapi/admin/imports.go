@@ -134,10 +134,13 @@ func (a *API) importedRows(ctx context.Context, x *engine.Exchange, _ engine.Not
 			return api.ImportedRows{}, iam.Invalid("after", "must be the value of the field \"next\" in an earlier response")
 		}
 	}
-	ids, last, err := a.Accounts.ImportedRows(ctx, x.Param("id"), kind, after)
-	answer := api.ImportedRows{IDs: make([]string, len(ids))}
-	for i, id := range ids {
-		answer.IDs[i] = id.String()
+	records, last, err := a.Accounts.ImportedRows(ctx, x.Param("id"), kind, after)
+	answer := api.ImportedRows{IDs: make([]string, len(records))}
+	for i := range records {
+		answer.IDs[i] = records[i].ID.String()
+		if records[i].Suspended || records[i].Missing {
+			answer.InDoubt = append(answer.InDoubt, answer.IDs[i])
+		}
 	}
 	if !last.IsZero() {
 		answer.Next = last.String()

@@ -93,6 +93,8 @@ type Imported struct {
 	PasswordSet Time `cbor:"8,keyasint,omitempty"`
 	// PasswordDate is the last date of the source that the user's password had here.
 	PasswordDate Time `cbor:"1546,keyasint,omitempty"`
+	// UndatedRowTime is the latest updated_at of the user's row since its password lost that date.
+	UndatedRowTime Time `cbor:"1550,keyasint,omitempty"`
 	// Apps are the factors that the authenticator apps of a user had at the source, also those that were removed here since.
 	Apps []ID `cbor:"9,keyasint,omitempty"`
 	// Links are derived from the identities that a user had at the source, also from those that were unlinked here since.
@@ -122,6 +124,8 @@ type Imported struct {
 	// Suspended says that the import has suspended the user. It stays if an administrator lifts the suspension, so that the same row
 	// doesn't suspend them again. From command version 7 on, it is set in place of Unreadable.
 	Suspended bool `cbor:"1270,keyasint,omitempty"`
+	// Missing says that a sync has kept the user although their row is gone from a plain table.
+	Missing bool `cbor:"1549,keyasint,omitempty"`
 	// LeftFactor says that the user is known to have had a second factor at the source, which was not imported.
 	LeftFactor bool `cbor:"1271,keyasint,omitempty"`
 }

@@ -127,14 +127,14 @@ func (s *Service) ImportState(ctx context.Context, source string) (state iam.Imp
 // importedAtOnce bounds one answer.
 const importedAtOnce = 2000
 
-// ImportedRows returns ids of rows of a kind that an import has brought, after the given one, and the last one that was looked
+// ImportedRows returns the records of rows of a kind that an import has brought, after the given one, and the last one that was looked
 // at, or the zero id at the end.
-func (s *Service) ImportedRows(ctx context.Context, source string, kind iam.ImportKind, after iam.ID) (ids []iam.ID, last iam.ID, err error) {
+func (s *Service) ImportedRows(ctx context.Context, source string, kind iam.ImportKind, after iam.ID) (records []iam.Imported, last iam.ID, err error) {
 	err = s.State.ReadLatest(ctx, func(r *store.Reader) error {
 		rows := r.ImportedRows(kind, after, importedAtOnce)
 		for i := range rows {
 			if rows[i].Source == source {
-				ids = append(ids, rows[i].ID)
+				records = append(records, rows[i])
 			}
 		}
 		if len(rows) == importedAtOnce {
@@ -142,7 +142,7 @@ func (s *Service) ImportedRows(ctx context.Context, source string, kind iam.Impo
 		}
 		return nil
 	})
-	return ids, last, err
+	return records, last, err
 }
 
 // ForgetImport lets an import begin again.

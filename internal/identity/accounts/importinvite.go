@@ -21,12 +21,17 @@ func (s *Service) InviteImported(ctx context.Context, t Target, after iam.ID, se
 	if _, err := s.ImportState(ctx, t.Ref); err != nil {
 		return nil, next, err
 	}
-	ids, next, err := s.ImportedRows(ctx, t.Ref, iam.ImportUser, after)
+	records, next, err := s.ImportedRows(ctx, t.Ref, iam.ImportUser, after)
 	if err != nil {
 		return nil, next, err
 	}
+	var ids []iam.ID
 	if err := s.State.Read(func(r *store.Reader) error {
-		ids = slices.DeleteFunc(ids, func(id iam.ID) bool { return !s.awaitsInvitation(r, id, t.By) })
+		for i := range records {
+			if s.awaitsInvitation(r, records[i].ID, t.By) {
+				ids = append(ids, records[i].ID)
+			}
+		}
 		return nil
 	}); err != nil {
 		return nil, next, err
