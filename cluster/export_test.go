@@ -94,3 +94,13 @@ func WriteBroken(t *testing.T, fatal func(error)) map[string]error {
 		"a term": l.SetUint64([]byte("term"), 1), "a deletion": l.DeleteRange(1, 1),
 	}
 }
+
+// SendEmptyAppend sends a member a request of an expired term, at the given address.
+func (n *Node) SendEmptyAppend(name, address string) error {
+	member, err := n.members.named(name)
+	if err != nil {
+		return err
+	}
+	request := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+	return n.commits.send(member.ID, raft.ServerAddress(address), &request, new(raft.AppendEntriesResponse))
+}

@@ -42,8 +42,10 @@ func newDrivenFollower(t *testing.T, beforeStart ...func(drivenFollower)) driven
 	for _, prepare := range beforeStart {
 		prepare(f)
 	}
-	tcp, err := raft.NewTCPTransport("127.0.0.1:0", nil, 0, time.Minute, io.Discard)
+	self := new(onlyAddress)
+	tcp, err := raft.NewTCPTransportWithConfig("127.0.0.1:0", nil, &raft.NetworkTransportConfig{ServerAddressProvider: self, Timeout: time.Minute})
 	f.check(err)
+	self.address = tcp.LocalAddr()
 	transport := raftTransport{heartbeatTransport: trackHeartbeats(tcp), inbox: newRaftInbox(f.members, f.network, f.skipApplied, t.Context().Done())}
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogOutput, config.TrailingLogs = "follower", io.Discard, 7
@@ -199,6 +201,11 @@ func TestStartRefusesALogThatContradictsTheState(t *testing.T) {
 		}
 	})
 }
+
+// onlyAddress sends everything to one address.
+type onlyAddress struct{ address raft.ServerAddress }
+
+func (a *onlyAddress) ServerAddr(raft.ServerID) (raft.ServerAddress, error) { return a.address, nil }
 
 // sendInParts sends the entries after the first through a leader's transport, one in each message. It claims that more are committed.
 func (f drivenFollower) sendInParts(terms string) (accepted bool) {

@@ -147,3 +147,17 @@ func (c delayedConn) Read(into []byte) (int, error) {
 	time.Sleep(20 * time.Millisecond)
 	return n, err
 }
+
+// An address can pass to another member while the leader still has connections to its former owner.
+func TestNoMemberAnswersForAnother(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		leader, others := leaderOf(t, three(t, []int{0, 1, 2}))
+		address := others[0].conf.Bind
+		if err := leader.SendEmptyAppend(others[0].conf.Name, address); err != nil {
+			t.Fatal(err)
+		}
+		if leader.SendEmptyAppend(others[1].conf.Name, address) == nil {
+			t.Error("the wrong member has answered")
+		}
+	})
+}

@@ -86,7 +86,7 @@ func (t raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, ar
 func (t raftTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	failures := t.replicas.get(id, args.Term).failedSnapshots
 	t.replicas.update(id, args.Term, func(r *replica) { r.receiving = true })
-	err := t.NetworkTransport.InstallSnapshot(id, to, args, resp, data)
+	err := t.NetworkTransport.InstallSnapshot(id, poolKey(id, to), args, resp, data)
 	t.replicas.update(id, args.Term, func(r *replica) {
 		r.receiving = false
 		r.failedSnapshots = 0

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -82,7 +83,7 @@ func (t raftTransport) appendPart(id raft.ServerID, to raft.ServerAddress, args 
 	if len(args.Entries) > 0 && t.moved.paused(string(id)) {
 		return errSettling
 	}
-	err := t.NetworkTransport.AppendEntries(id, to, args, resp)
+	err := t.NetworkTransport.AppendEntries(id, poolKey(id, to), args, resp)
 	if err == nil {
 		t.commits.confirmed(id, to, args, resp)
 	}
@@ -94,7 +95,7 @@ func (t raftTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, args
 	if err := t.trouble(); err != nil {
 		return err
 	}
-	return t.NetworkTransport.RequestVote(id, to, args, resp)
+	return t.NetworkTransport.RequestVote(id, poolKey(id, to), args, resp)
 }
 
 // RequestPreVote implements raft.WithPreVote.
@@ -102,14 +103,14 @@ func (t raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, a
 	if err := t.trouble(); err != nil {
 		return err
 	}
-	return t.NetworkTransport.RequestPreVote(id, to, args, resp)
+	return t.NetworkTransport.RequestPreVote(id, poolKey(id, to), args, resp)
 }
 
 // TimeoutNow implements raft.Transport. Raft refuses all entries until it returns, so it must not wait long for a successor that has
 // just failed. Raft does not read the response.
 func (t raftTransport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
 	sent := make(chan error, 1)
-	go func() { sent <- t.NetworkTransport.TimeoutNow(id, to, args, new(raft.TimeoutNowResponse)) }()
+	go func() { sent <- t.NetworkTransport.TimeoutNow(id, poolKey(id, to), args, new(raft.TimeoutNowResponse)) }()
 	select {
 	case err := <-sent:
 		return err
@@ -151,12 +152,18 @@ type raftStream struct {
 // Addr implements net.Listener.
 func (s *raftStream) Addr() net.Addr { return name(s.advertise) }
 
-// Dial implements raft.StreamLayer.
-func (s *raftStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+// poolKey is the address by which raft's transport pools and dials connections. It includes the node ID, because an address can pass to
+// another member. A pooled connection to the former owner would then make that node's responses count twice.
+func poolKey(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress {
+	return address + " " + raft.ServerAddress(id)
+}
+
+// Dial implements raft.StreamLayer for the result of poolKey.
+func (s *raftStream) Dial(key raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.mux.ctx, timeout)
 	defer cancel()
-	server, _ := s.mux.identity.members.at(string(address))
-	conn, err := s.mux.dial(ctx, protocolRaft, string(address), string(server.ID))
+	address, nodeID, _ := strings.Cut(string(key), " ")
+	conn, err := s.mux.dial(ctx, protocolRaft, address, nodeID)
 	if err != nil {
 		return nil, err
 	}
