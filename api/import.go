@@ -78,8 +78,9 @@ type ImportRequest struct {
 	OnlyCredentials bool `json:"only_credentials,omitempty"`
 	// Set to true if you can't read `password_changed_at` for any user. A changed password then replaces one that you imported with a date.
 	UndatedPasswords bool `json:"undated_passwords,omitempty"`
-	// Set to true if the rows of `blocked_users` are gone from the source. That also suspends users who are disabled, or whom an administrator
-	// enabled while their row was unreadable.
+	// Set to true to suspend the disabled users in `blocked_users` too. A sync then keeps them while their rows are missing.
+	SuspendDisabled bool `json:"suspend_disabled,omitempty"`
+	// Set to true if the rows of `blocked_users` are gone. That also suspends users whom an administrator enabled despite an unreadable row.
 	RowsMissing bool `json:"rows_missing,omitempty"`
 	// Changes the field `sync` of the import's progress.
 	Sync *ImportSync `json:"sync,omitzero"`

@@ -51,8 +51,10 @@ type ImportBatch struct {
 	OnlyCredentials bool `cbor:"1545,keyasint,omitempty" since:"8"`
 	// UndatedPasswords tells a missing column from an empty date, which an older copy may have.
 	UndatedPasswords bool `cbor:"1547,keyasint,omitempty" since:"8"`
-	// RowsMissing says that the rows of the users in Blocked are gone; see iam.Imported.Missing.
-	RowsMissing bool `cbor:"1548,keyasint,omitempty" since:"8"`
+	// SuspendDisabled applies Blocked to disabled users too. A sync deletes a missing user who is not suspended.
+	SuspendDisabled bool `cbor:"1548,keyasint,omitempty" since:"8"`
+	// RowsMissing says that the rows in Blocked are gone, not unreadable.
+	RowsMissing bool `cbor:"1551,keyasint,omitempty" since:"8"`
 	// Sync, ConfirmedCopy and Restrictions change those fields of iam.Import.
 	Sync          *iam.ImportSync `cbor:"1541,keyasint,omitempty" since:"8"`
 	ConfirmedCopy string          `cbor:"1542,keyasint,omitempty" since:"8"`

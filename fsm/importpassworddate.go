@@ -7,9 +7,13 @@ const rulePasswordDatesMayLapse versionRule = 8
 
 const passwordMayBeOld = "the password was not imported, because it may be an old one. If it is current, set password_changed_at in the source"
 
-// owesPasswordDate tells whether the user's password has the row's date, and the record does not say so yet.
+// owesPasswordDate tells whether the user's password came with a date from the source, and the record does not say so yet.
 func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Imported) bool {
 	date := row.User.PasswordChangedAt
+	lostDateEarlier := date == 0 && rec.PasswordDate == 0 && rec.PasswordSet == 0 // under a release that recorded no dates
+	if lostDateEarlier && u.PasswordHash == row.User.PasswordHash && !iam.Unusable(u.PasswordHash) {
+		date = u.PasswordChangedAt
+	}
 	return b.m.Has(rulePasswordDatesMayLapse) && date != 0 && date == u.PasswordChangedAt && date != rec.PasswordDate
 }
 
@@ -26,7 +30,7 @@ func (b *importing) followsUndatedPassword(row ImportedUser, rec iam.Imported) b
 func (b *importing) predatesUndatedPassword(row ImportedUser, rec iam.Imported) bool {
 	hasNoDates := b.batch.UndatedPasswords && row.User.UpdatedAt == 0
 	isOlderRow := rec.UndatedRowTime != 0 && row.User.UpdatedAt < rec.UndatedRowTime
-	return isOlderRow && !hasNoDates && row.User.PasswordChangedAt <= rec.PasswordDate
+	return isOlderRow && !hasNoDates && row.User.PasswordChangedAt < rec.UndatedRowTime
 }
 
 // dropOutdatedPassword keeps a row of an older copy from changing the password, or what is recorded about it.
@@ -68,8 +72,8 @@ func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imp
 	hasLostDate := row.User.PasswordChangedAt == 0 && rec.PasswordDate != 0
 	switch {
 	case hasLostDate && rec.PasswordSet != 0:
-		rec.UndatedRowTime = max(rec.UndatedRowTime, row.User.UpdatedAt)
-	case rec.UndatedRowTime != 0 && row.User.PasswordChangedAt == u.PasswordChangedAt: // the date is back
+		rec.UndatedRowTime = max(rec.UndatedRowTime, min(row.User.UpdatedAt, b.m.At)) // a future time must not hold changes back
+	case rec.UndatedRowTime != 0 && rec.PasswordDate > was.PasswordDate:
 		rec.UndatedRowTime = 0
 		rec.PasswordSet = 0
 	}

@@ -102,12 +102,38 @@ func TestOlderCopyDoesNotReplaceAnUndatedPassword(t *testing.T) {
 				{"first", 0, 0},
 				{iam.UnusableHash, 0, early},
 				{"between", 0, emptied - 1},
+				{"between", emptied - 1, emptied - 1},
 			} {
 				bring(older, isIncomplete, current)
 			}
 			bring(version{"next", 0, emptied + 1}, false, "next")
+			bring(version{"next", dated, emptied + 2}, false, "next")
+			bring(version{"dated", dated, dated}, isIncomplete, "next")
 			bring(version{"dated again", late, 0}, false, "dated again")
 			bring(version{"first", 0, early}, isIncomplete, "dated again")
 		}
 	}
+}
+
+func TestPasswordThatLostItsDateUnderAnEarlierRelease(t *testing.T) {
+	m := peopled(t)
+	s := importInto(m)
+	m.write(func(tx *store.Tx, meta Meta) {
+		meta.Version = 7
+		first := s.command(people(theirs(3, "cat", "dated")))
+		if _, err := first.apply(tx, meta); err != nil {
+			t.Fatal(err)
+		}
+		s.cursor = first.Cursor
+	})
+	for _, hash := range []string{"dated", "later"} {
+		b := people(with(theirs(3, "cat", hash), func(u *iam.User) { u.PasswordChangedAt = 0 }))
+		b.UndatedPasswords = true
+		s.bring(b)
+	}
+	m.view(func(r *store.Reader) {
+		if u, _ := r.User(id('u', 3)); u.PasswordHash != "later" {
+			t.Errorf("got %s", u.PasswordHash)
+		}
+	})
 }

@@ -19,6 +19,7 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 		parts[len(parts)-1].TrustPasswords = c.TrustPasswords
 		parts[len(parts)-1].OnlyCredentials = c.OnlyCredentials
 		parts[len(parts)-1].UndatedPasswords = c.UndatedPasswords
+		parts[len(parts)-1].SuspendDisabled = c.SuspendDisabled
 		parts[len(parts)-1].RowsMissing = c.RowsMissing
 	}
 	begin()

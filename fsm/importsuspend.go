@@ -9,6 +9,9 @@ import (
 
 // An unreadable row suspends its user, and the next valid row ends the suspension; see ruleDoubtSuspends.
 
+// ruleMissingRowIsANewDoubt: a user who was enabled despite an unreadable row is suspended again when that row is gone.
+const ruleMissingRowIsANewDoubt versionRule = 8
+
 // suspends tells whether a blocked row casts a new doubt on a user of this source.
 func (c *ImportBatch) suspends(r *store.Reader, account BlockedAccount) bool {
 	if account.Kind != iam.ImportUser || account.Disabled {
@@ -16,8 +19,8 @@ func (c *ImportBatch) suspends(r *store.Reader, account BlockedAccount) bool {
 	}
 	u, exists := r.User(account.ID)
 	rec, _ := r.Imported(iam.ImportUser, account.ID)
-	isNewDoubt := !rec.Suspended || (c.RowsMissing && !rec.Missing)
-	return rec.Source == c.Source && isNewDoubt && !rec.Unreadable && (u.Active || (exists && c.RowsMissing)) && !u.Fed
+	isNewDoubt := !rec.Suspended || (c.RowsMissing && rec.SuspendedWithRow)
+	return rec.Source == c.Source && isNewDoubt && !rec.Unreadable && (u.Active || (exists && c.SuspendDisabled)) && !u.Fed
 }
 
 // ApplyBrake keeps the batch from suspending anybody if the import would exceed its limit. Whatever the rows say explicitly still applies.
@@ -118,8 +121,19 @@ func (b *importing) takeBlocked(account BlockedAccount) {
 		outcome, reason := b.suspendBlocked(account)
 		b.out.Notes = append(b.out.Notes, ImportNote{Kind: account.Kind, ID: account.ID, Outcome: outcome, Field: "is_active", Reason: reason})
 	}
+	b.recordUnreadableRow(account)
 	if b.m.Has(ruleDoubtSuspends) {
 		b.m.later = b.tx.Changed()-b.begun >= maxWork
+	}
+}
+
+func (b *importing) recordUnreadableRow(account BlockedAccount) {
+	if !b.m.Has(ruleMissingRowIsANewDoubt) || b.batch.RowsMissing {
+		return
+	}
+	if rec, known := b.known(account.Kind, account.ID); known && rec.Suspended && !rec.SuspendedWithRow {
+		rec.SuspendedWithRow = true
+		b.remember(rec)
 	}
 }
 
@@ -132,7 +146,6 @@ func (b *importing) suspendBlocked(account BlockedAccount) (outcome, reason stri
 	rec, _ := b.known(iam.ImportUser, account.ID)
 	if b.batch.RowsMissing && !rec.Missing { // also for a user who can't be suspended yet
 		rec.Missing = true
-		rec.Suspended = old.SuspendedBy(iam.DoubtOfImport)
 		b.remember(rec)
 	}
 	u := old
@@ -156,6 +169,7 @@ func (b *importing) suspendUser(u *iam.User, rec *iam.Imported) (refusal string)
 	}
 	suspend(b.tx, b.m, u, iam.DoubtOfImport)
 	rec.Suspended = true
+	rec.SuspendedWithRow = false
 	return ""
 }
 
@@ -170,5 +184,6 @@ func (b *importing) followSuspension(u *iam.User, row ImportedUser, rec *iam.Imp
 	case !row.Suspended && !b.takesRest:
 		liftSuspension(b.tx, b.m, u, iam.DoubtOfImport)
 		rec.Suspended = false
+		rec.SuspendedWithRow = false
 	}
 }

@@ -156,7 +156,8 @@ func (r *reader) reusedNames(ctx context.Context, users []missingUser) (map[stri
 func (y *syncer) suspendMissing(ctx context.Context, ids []string) error {
 	for chunk := range slices.Chunk(ids, y.o.Batch) {
 		b := &batch{request: api.ImportRequest{BlockedUsers: chunk, MostSuspended: math.MaxInt32}}
-		b.request.RowsMissing = y.send.commands >= iam.SyncReportsSince && y.source.tables[usersShape].relation.isTable
+		b.request.RowsMissing = y.send.commands >= iam.SyncReportsSince
+		b.request.SuspendDisabled = b.request.RowsMissing
 		if _, err := y.ship(ctx, b, api.ConflictSkip, false); err != nil {
 			return err
 		}
@@ -220,6 +221,7 @@ func (s *sender) suspendMissing(ctx context.Context) error {
 	cursor := cmp.Or(s.state.Cursor, position{table: usersShape.name}.String())
 	for chunk := range slices.Chunk(s.missing, s.o.Batch) {
 		b := &batch{kind: usersShape.kind, request: api.ImportRequest{Cursor: cursor, BlockedUsers: chunk}}
+		b.request.RowsMissing = s.commands >= iam.SyncReportsSince
 		answer, err := s.send(ctx, b.request)
 		if err == nil {
 			err = s.record(b, answer)

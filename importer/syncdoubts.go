@@ -131,8 +131,25 @@ func (y *syncer) reportEnd(ctx context.Context, failed bool) {
 	case failed && wasRunning:
 		y.report(ctx, iam.SyncFailed)
 	case !failed && (wasRunning || hasNews), y.doubts[iam.SyncDoubtsUnreadable] != nil:
-		y.report(ctx, iam.SyncStopped)
+		y.reportStop(ctx)
 	}
+}
+
+// reportStop allows for another run of the same source, which ends a continuous sync by moving the cursor.
+func (y *syncer) reportStop(ctx context.Context) {
+	state := iam.SyncStopped
+	if now, err := y.send.ask(ctx); err == nil && now.Cursor != "" {
+		y.heldBack = y.heldBack && now.Cursor == y.send.state.Cursor // or the report would replace the other run's cursor
+		y.send.state.Cursor = now.Cursor
+		if y.o.UntilIdle && hasRunningSync(y.send.state) && hasRunningSync(now) {
+			state = iam.SyncRunning // so that its silence raises the alarm
+		}
+	}
+	y.report(ctx, state)
+}
+
+func hasRunningSync(state api.ImportState) bool {
+	return state.Sync != nil && state.Sync.State == iam.SyncRunning
 }
 
 // report never ends the sync. If it fails, the cluster raises the alarm by itself.

@@ -29,6 +29,9 @@ type seenKey struct{ kind, id string }
 // deletedDigest is that of a row which is deleted.
 const deletedDigest = 1
 
+// staleDigest matches no row, so the row is sent again.
+const staleDigest = deletedDigest + 1
+
 // sift removes unchanged rows from a request, and returns the digests to record once it succeeds.
 func (s *seen) sift(r *api.ImportRequest) map[seenKey]uint64 {
 	if s == nil {
@@ -64,7 +67,7 @@ func (s *seen) siftRefusedUsers(r *api.ImportRequest, news map[seenKey]uint64) {
 		if stays, hasRow := isNew[id]; hasRow {
 			return !stays
 		}
-		return !s.isNew(news, seenKey{usersShape.kind, id}, "blocked")
+		return !s.isNew(news, seenKey{usersShape.kind, id}, []any{"blocked", r.RowsMissing})
 	})
 }
 
@@ -76,7 +79,7 @@ func (s *seen) noteRefused(key seenKey) {
 	}
 	s.sent--
 	if s.rows[key] > deletedDigest {
-		s.rows[key] = deletedDigest + 1
+		s.rows[key] = staleDigest
 	}
 }
 

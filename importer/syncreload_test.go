@@ -5,6 +5,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestReloadInStepsDeletesNobody(t *testing.T) {
@@ -85,4 +86,44 @@ func TestUserWhoWasEnabledDespiteAnUnreadableRowLosesAccessWithIt(t *testing.T) 
 	execute(t, database, "DELETE FROM users WHERE id = 1")
 	caughtUp(t, database, o)
 	wantShutOut(t, n, "user1 suspended")
+}
+
+func TestSyncKeepsAnEnabledUserWhomAnImportMissed(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	o.SuspendMissing = true
+	caughtUp(t, database, o)
+	execute(t, database, "DELETE FROM users WHERE id = 1")
+	importFrom(t, database, o.Options)
+	wantShutOut(t, n, "user1 suspended")
+	if _, err := n.Operator().UpdateUser(t.Context(), "user1", api.UpdateUserRequest{IsActive: new(true)}); err != nil {
+		t.Fatal(err)
+	}
+	if got := caughtUp(t, database, o); got.Deleted+int64(got.Suspended) != 0 {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestMissingLastAdministratorIsSuspendedOnceThereIsAnother(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	caughtUp(t, database, o)
+	appoint := func(name string) {
+		if _, err := n.Operator().UpdateUser(t.Context(), name, api.UpdateUserRequest{IsSuperuser: new(true)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	appoint("user1")
+	execute(t, database, "CREATE SCHEMA saved; CREATE TABLE saved.rows AS TABLE users; TRUNCATE users")
+	wantError(t, open(t, database).Sync(t.Context(), o), "--most-deleted")
+	execute(t, database, "INSERT INTO users SELECT * FROM saved.rows WHERE id > 2")
+	stop := background(t, database, o)
+	testwait.Until(t, "the other missing user is suspended", func() bool { return shutOut(t, n) == "user2 suspended" })
+	appoint("user3")
+	testwait.Until(t, "both are suspended", func() bool { return shutOut(t, n) == "user1 suspended, user2 suspended" })
+	if err := stop(); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -158,6 +158,9 @@ func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold boo
 			delete(news, seenKey{n.Kind, n.ID})
 			y.seen.noteRefused(seenKey{n.Kind, n.ID})
 		}
+		if b.request.RowsMissing && n.Outcome == api.ImportUnchanged && y.seen != nil && !y.o.UntilIdle {
+			news[seenKey{n.Kind, n.ID}] = staleDigest // the last administrator can be suspended once there is another
+		}
 		if key, known := b.keys[n.Kind+" "+n.ID]; known && conflicting(n) {
 			waits = append(waits, key)
 			if y.retry[key] || hold {

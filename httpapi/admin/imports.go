@@ -101,7 +101,7 @@ func (a *API) imports(context.Context, *engine.Exchange, engine.Nothing) (api.Im
 	out := api.Imports{Imports: []api.ImportState{}}
 	err := a.Store.View(func(r *store.Reader) error {
 		for _, i := range r.Imports(listedImports) {
-			out.Imports = append(out.Imports, describeImport(i))
+			out.Imports = append(out.Imports, a.describeImport(i))
 		}
 		return nil
 	})
@@ -110,10 +110,13 @@ func (a *API) imports(context.Context, *engine.Exchange, engine.Nothing) (api.Im
 
 func (a *API) importState(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.ImportState, error) {
 	i, err := a.Accounts.ImportState(ctx, x.Param("id"))
-	return describeImport(i), err
+	return a.describeImport(i), err
 }
 
-func describeImport(i iam.Import) api.ImportState {
+func (a *API) describeImport(i iam.Import) api.ImportState {
+	if i.SyncHasDied(a.Accounts.Login.Now()) {
+		i.Sync = &iam.ImportSync{State: iam.SyncFailed, Doubts: i.Sync.Doubts}
+	}
 	return api.ImportState{
 		Source: i.Source, Cursor: i.Cursor, Created: i.Created, Updated: i.Updated, Unchanged: i.Unchanged, Deleted: i.Deleted, Refused: i.Refused,
 		StartedAt: i.StartedAt.Std(), UpdatedAt: i.UpdatedAt.Std(), AtBrake: len(i.AtBrake), StrictFactors: i.StrictFactors,

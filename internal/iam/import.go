@@ -124,7 +124,9 @@ type Imported struct {
 	// Suspended says that the import has suspended the user. It stays if an administrator lifts the suspension, so that the same row
 	// doesn't suspend them again. From command version 7 on, it is set in place of Unreadable.
 	Suspended bool `cbor:"1270,keyasint,omitempty"`
-	// Missing says that a sync has kept the user although their row is gone from a plain table.
+	// SuspendedWithRow says that the suspended user's row was last seen unreadable.
+	SuspendedWithRow bool `cbor:"1552,keyasint,omitempty"`
+	// Missing says that the import has kept the user although their row is gone.
 	Missing bool `cbor:"1549,keyasint,omitempty"`
 	// LeftFactor says that the user is known to have had a second factor at the source, which was not imported.
 	LeftFactor bool `cbor:"1271,keyasint,omitempty"`

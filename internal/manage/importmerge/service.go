@@ -39,6 +39,7 @@ func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequ
 	in.batch.OnlyCredentials = r.OnlyCredentials
 	in.batch.TrustPasswords = (r.WithholdGains || r.OnlyCredentials) && r.TrustPasswords
 	in.batch.UndatedPasswords = state.SinceVersion(s.State, iam.SyncReportsSince, r.UndatedPasswords)
+	in.batch.SuspendDisabled = state.SinceVersion(s.State, iam.SyncReportsSince, r.SuspendDisabled)
 	in.batch.RowsMissing = state.SinceVersion(s.State, iam.SyncReportsSince, r.RowsMissing)
 	in.batch.Sync = state.SinceVersion(s.State, iam.SyncReportsSince, (*iam.ImportSync)(r.Sync))
 	in.batch.ConfirmedCopy = state.SinceVersion(s.State, iam.SyncReportsSince, r.ConfirmedCopy)

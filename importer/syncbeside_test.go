@@ -1,0 +1,37 @@
+package importer_test
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/keystone-auth/keystone/importer"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
+)
+
+func TestSingleRunDoesNotReportAContinuousSyncAsStopped(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	wantState := func(want string) {
+		t.Helper()
+		state, err := n.Operator().ImportState(t.Context(), o.Name)
+		if err != nil || state.Sync == nil || state.Sync.State != want {
+			t.Errorf("got %+v and %v, want %s", state.Sync, err, want)
+		}
+	}
+	var rests atomic.Bool
+	continuous := o
+	continuous.Every, continuous.FullEvery = time.Hour, time.Hour
+	continuous.Status = func(s importer.SyncStatus) { rests.Store(s.Phase == "following") }
+	stop := background(t, database, continuous)
+	testwait.Until(t, "the sync has caught up", rests.Load)
+
+	caughtUp(t, database, o)
+	wantState(iam.SyncRunning)
+	if err := stop(); err != nil {
+		t.Fatal(err)
+	}
+	wantState(iam.SyncStopped)
+}
