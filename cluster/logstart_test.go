@@ -42,10 +42,8 @@ func newDrivenFollower(t *testing.T, beforeStart ...func(drivenFollower)) driven
 	for _, prepare := range beforeStart {
 		prepare(f)
 	}
-	self := new(onlyAddress)
-	tcp, err := raft.NewTCPTransportWithConfig("127.0.0.1:0", nil, &raft.NetworkTransportConfig{ServerAddressProvider: self, Timeout: time.Minute})
+	tcp, err := raft.NewTCPTransport("127.0.0.1:0", nil, 0, time.Minute, io.Discard)
 	f.check(err)
-	self.address = tcp.LocalAddr()
 	transport := raftTransport{heartbeatTransport: trackHeartbeats(tcp), inbox: newRaftInbox(f.members, f.network, f.skipApplied, t.Context().Done())}
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogOutput, config.TrailingLogs = "follower", io.Discard, 7
@@ -209,8 +207,10 @@ func (a *onlyAddress) ServerAddr(raft.ServerID) (raft.ServerAddress, error) { re
 
 // sendInParts sends the entries after the first through a leader's transport, one in each message. It claims that more are committed.
 func (f drivenFollower) sendInParts(terms string) (accepted bool) {
-	tcp, err := raft.NewTCPTransport("127.0.0.1:0", nil, 0, time.Minute, io.Discard)
+	self := new(onlyAddress)
+	tcp, err := raft.NewTCPTransportWithConfig("127.0.0.1:0", nil, &raft.NetworkTransportConfig{ServerAddressProvider: self, Timeout: time.Minute})
 	f.check(err)
+	self.address = tcp.LocalAddr()
 	defer tcp.Close()
 	leader := raftTransport{heartbeatTransport: trackHeartbeats(tcp), aside: func() error { return nil }, moved: new(whereabouts), replicas: &replicas{members: new(members)}, commits: newCommitNotifier(nil, true)}
 	entries := entriesOf(terms)
