@@ -486,8 +486,8 @@ func (c *ForgetImport) apply(tx *store.Tx, m Meta) (any, error) {
 	if !known {
 		return nil, iam.Errorf(iam.NotFound, "There is no import of this name.")
 	}
-	if state.StrictFactors || state.ConfirmedCopy != "" {
-		tx.PutImport(iam.Import{Source: c.Source, StartedAt: m.At, UpdatedAt: m.At, StrictFactors: state.StrictFactors, ConfirmedCopy: state.ConfirmedCopy})
+	if sync := syncAfterReset(state, m.At); state.StrictFactors || state.ConfirmedCopy != "" || sync != nil {
+		tx.PutImport(iam.Import{Source: c.Source, StartedAt: m.At, UpdatedAt: m.At, StrictFactors: state.StrictFactors, ConfirmedCopy: state.ConfirmedCopy, Sync: sync})
 	} else {
 		tx.DeleteImport(c.Source)
 	}

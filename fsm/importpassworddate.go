@@ -19,10 +19,11 @@ func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Impor
 
 // followsUndatedPassword tells whether a row without a date may replace a dated password. An older copy, in which the date was still
 // empty, must not bring an old password back.
-func (b *importing) followsUndatedPassword(row ImportedUser, rec iam.Imported) bool {
+func (b *importing) followsUndatedPassword(u *iam.User, row ImportedUser, rec iam.Imported) bool {
 	isLaterRow := row.User.UpdatedAt > rec.PasswordDate
 	isUndatedRemoval := row.User.UpdatedAt == 0 && row.hasNoPassword()
-	return row.User.PasswordChangedAt == 0 && (b.batch.UndatedPasswords || isLaterRow || isUndatedRemoval)
+	hasGoneBack := row.User.UpdatedAt != 0 && row.User.UpdatedAt < min(u.UpdatedAt, rec.PasswordDate)
+	return row.User.PasswordChangedAt == 0 && !hasGoneBack && (b.batch.UndatedPasswords || isLaterRow || isUndatedRemoval)
 }
 
 // predatesUndatedPassword tells whether the row comes from an older copy than the password that has lost its date. Many applications
@@ -56,7 +57,7 @@ func (b *importing) alignPasswordDate(u *iam.User, row ImportedUser, rec *iam.Im
 	hasChangedUndated := u.PasswordChangedAt == rec.PasswordSet && (rec.PasswordSet != rec.PasswordDate || staysRemoved)
 	switch {
 	case rec.PasswordDate == 0:
-	case u.PasswordChangedAt == rec.PasswordDate && b.followsUndatedPassword(row, *rec):
+	case u.PasswordChangedAt == rec.PasswordDate && b.followsUndatedPassword(u, row, *rec):
 		rec.PasswordSet = rec.PasswordDate
 	case hasChangedUndated && date >= rec.PasswordDate && !b.takesRest:
 		u.PasswordChangedAt = date

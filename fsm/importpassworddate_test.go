@@ -137,3 +137,17 @@ func TestPasswordThatLostItsDateUnderAnEarlierRelease(t *testing.T) {
 		}
 	})
 }
+
+func TestOlderCopyWithoutTheDateColumn(t *testing.T) {
+	m := peopled(t)
+	s := importInto(m)
+	s.bring(people(with(theirs(3, "cat", "current"), func(u *iam.User) { u.UpdatedAt = u.PasswordChangedAt })))
+	b := people(with(theirs(3, "cat", "old"), func(u *iam.User) { u.PasswordChangedAt = 0 }))
+	b.UndatedPasswords = true
+	s.bring(b)
+	m.view(func(r *store.Reader) {
+		if u, _ := r.User(id('u', 3)); u.PasswordHash != "current" {
+			t.Errorf("got %s", u.PasswordHash)
+		}
+	})
+}

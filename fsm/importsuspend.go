@@ -154,6 +154,9 @@ func (b *importing) suspendBlocked(account BlockedAccount) (outcome, reason stri
 	}
 	b.putUser(old, u, true)
 	b.remember(rec)
+	if b.batch.RowsMissing && old.SuspendedBy(iam.DoubtOfImport) {
+		return iam.ImportUpdated, "the row is gone, and the account stays suspended"
+	}
 	b.out.Suspended++
 	return iam.ImportUpdated, "the account is suspended until you import a valid row"
 }

@@ -28,6 +28,14 @@ func (c *ImportBatch) recordSync(state *iam.Import) {
 	}
 }
 
+// syncAfterReset remembers a running sync, which the new import will displace, so that its silence raises the alarm.
+func syncAfterReset(state iam.Import, now iam.Time) *iam.ImportSync {
+	if state.Sync == nil || state.Sync.State != iam.SyncRunning || state.SyncHasDied(now) {
+		return nil
+	}
+	return state.Sync
+}
+
 // isSignOfLife tells whether a batch only says that its sync still runs. One comes every minute, which would fill the audit log.
 func (c *ImportBatch) isSignOfLife() bool {
 	changesNothing := c.rows()+len(c.Blocked) == 0 && c.Cursor == c.After && c.StrictFactors == nil && c.ConfirmedCopy == ""

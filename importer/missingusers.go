@@ -70,17 +70,17 @@ func (s *sender) askCommandVersion(ctx context.Context) error {
 
 // sortGoneUsers decides about the users whom a comparison did not find. A user whom the import has suspended is kept, even if enabled since,
 // because the operator may count on their return. But if a mass deletion has suspended them, they wait until it is allowed.
-func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int, isAllowed bool) (deleted, suspended []string, waiting int, err error) {
+func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int, isAllowed bool) (l loss, err error) {
 	if len(gone) == 0 || y.o.DeleteMissing || y.source.exported || y.send.commands < iam.SuspensionsSince { // an export writes all rows in one transaction
-		return gone, nil, 0, nil
+		return loss{deleted: gone}, nil
 	}
 	missing, err := y.read.withoutRow(ctx, usersShape, gone, "")
 	if err != nil {
-		return nil, nil, 0, err
+		return l, err
 	}
 	known, err := y.send.importedRows(ctx, y.o.Name, usersShape, math.MaxInt)
 	if err != nil {
-		return nil, nil, 0, &clusterError{err}
+		return l, &clusterError{err}
 	}
 	slices.Sort(known.InDoubt)
 	isPlain := y.source.tables[usersShape].relation.isTable && !y.o.UnconfirmedCopy && !y.source.mayLackUsers
@@ -88,20 +88,23 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int,
 	var users []missingUser
 	for _, id := range gone {
 		if !missing[id] || (isPlain && y.deletionsWait && isAllowed) {
-			deleted = append(deleted, id)
+			l.deleted = append(l.deleted, id)
 			continue
 		}
 		u, err := y.send.user(ctx, id)
 		if err != nil {
-			return nil, nil, 0, &clusterError{err}
+			return l, &clusterError{err}
 		}
 		isSuspended := slices.Contains(u.SuspendedBy, iam.DoubtOfImport.Sources()[0])
 		_, isInDoubt := slices.BinarySearch(known.InDoubt, id)
 		switch {
 		case u.ID == "":
 		case isPlain && !isSuspended && !isInDoubt && !mayBeReloading:
-			deleted = append(deleted, id)
+			l.deleted = append(l.deleted, id)
 		default:
+			if isSuspended && y.send.commands >= iam.SyncReportsSince {
+				l.stillSuspended = append(l.stillSuspended, id)
+			}
 			users = append(users, missingUser{id: id, username: u.Username, email: u.Email, needsSuspension: (u.IsActive || isPlain) && !isSuspended})
 		}
 	}
@@ -109,16 +112,16 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int,
 	for _, u := range users {
 		switch {
 		case reused[u.username] || reused[u.email]:
-			deleted = append(deleted, u.id)
+			l.deleted = append(l.deleted, u.id)
 			continue
 		case u.needsSuspension:
-			suspended = append(suspended, u.id)
+			l.suspended = append(l.suspended, u.id)
 		case isPlain && y.deletionsWait:
-			waiting++
+			l.waiting++
 		}
 		y.warnOnce("missing users", "Keystone keeps the data of some users whose rows are missing in the source. To delete these users, add --delete-missing.")
 	}
-	return deleted, suspended, waiting, err
+	return l, err
 }
 
 type missingUser struct {

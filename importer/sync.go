@@ -475,7 +475,7 @@ func (y *syncer) steadily(ctx context.Context, use func() error) error {
 		}
 		if since.IsZero() || y.worked.After(since) { // it was there in between
 			since = time.Now()
-			y.o.Say("The source database is not responding. Retrying.")
+			y.o.Say(whyRetrying(err))
 		}
 		if time.Since(since) > y.o.Patience {
 			return y.source.explain(ctx, err)

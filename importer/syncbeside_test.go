@@ -30,6 +30,8 @@ func TestSingleRunDoesNotReportAContinuousSyncAsStopped(t *testing.T) {
 
 	caughtUp(t, database, o)
 	wantState(iam.SyncRunning)
+	importFrom(t, database, o.Options)
+	wantState(iam.SyncRunning)
 	if err := stop(); err != nil {
 		t.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func (y *syncer) gone(ctx context.Context) error {
 		}
 		tooMany = cmp.Or(tooMany, l.tooMany)
 		deleted[s] = l.deleted
-		suspended = append(suspended, l.suspended...)
+		suspended = slices.Concat(suspended, l.suspended, l.stillSuspended)
 	}
 	if empty == nil && y.doubts[iam.SyncDoubtsUnreadable] == nil {
 		y.truncated = nil
@@ -75,6 +75,8 @@ func (y *syncer) gone(ctx context.Context) error {
 // loss is what one table has lost, and the reasons to take that for a mistake.
 type loss struct {
 	deleted, suspended []string
+	stillSuspended     []string // the cluster may not know yet that their rows are gone
+	waiting            int      // users whom a mass deletion has suspended
 	tooMany, empty     error
 }
 
@@ -85,13 +87,12 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 	}
 	isAllowed := max(y.o.MaxDeleted, y.o.Confirmed[s.name]) >= len(missing)
 	l.deleted = missing
-	waiting := 0
 	if s == usersShape {
-		if l.deleted, l.suspended, waiting, err = y.sortGoneUsers(ctx, missing, imported, isAllowed); err != nil {
+		if l, err = y.sortGoneUsers(ctx, missing, imported, isAllowed); err != nil {
 			return l, err
 		}
 	}
-	if y.admitDeletions(s, len(l.deleted)+len(l.suspended)+waiting, imported) != nil {
+	if y.admitDeletions(s, len(l.deleted)+len(l.suspended)+l.waiting, imported) != nil {
 		l.tooMany = &MassDeletionError{Table: s.name, Gone: len(missing), Imported: imported}
 	}
 	deletesUnasked := !isAllowed && (y.wasEmptied(s) || (s == usersShape && !y.o.DeleteMissing && !y.source.exported))

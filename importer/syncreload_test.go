@@ -88,6 +88,23 @@ func TestUserWhoWasEnabledDespiteAnUnreadableRowLosesAccessWithIt(t *testing.T) 
 	wantShutOut(t, n, "user1 suspended")
 }
 
+func TestUserWhoIsEnabledAfterTheirUnreadableRowHasGoneKeepsAccess(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	caughtUp(t, database, o)
+	execute(t, database, "UPDATE users SET locked_until = 'soon' WHERE id = 1")
+	caughtUp(t, database, o)
+	execute(t, database, "DELETE FROM users WHERE id = 1")
+	caughtUp(t, database, o)
+	if _, err := n.Operator().UpdateUser(t.Context(), "user1", api.UpdateUserRequest{IsActive: new(true)}); err != nil {
+		t.Fatal(err)
+	}
+	if got := caughtUp(t, database, o); got.Deleted+int64(got.Suspended) != 0 {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestSyncKeepsAnEnabledUserWhomAnImportMissed(t *testing.T) {
 	database, n := tenUsers(t)
 	o := syncing(t, n)

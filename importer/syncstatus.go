@@ -49,9 +49,17 @@ func mayReturn(err error) bool {
 	if errors.As(err, &here) {
 		return false
 	}
+	return isSlotInUse(err) || lost(err)
+}
+
+func isSlotInUse(err error) bool {
 	var refused *pgconn.PgError
-	if errors.As(err, &refused) && refused.Code == "55006" {
-		return true
+	return errors.As(err, &refused) && refused.Code == "55006"
+}
+
+func whyRetrying(err error) string {
+	if isSlotInUse(err) {
+		return "The replication slot is in use, probably by another sync. Retrying."
 	}
-	return lost(err)
+	return "The source database is not responding. Retrying."
 }
