@@ -39,6 +39,15 @@ func partsOfUser(row ImportedUser) *columnGroups {
 	return p
 }
 
+func (b *importing) extendedPartsOfUser(row ImportedUser, rec iam.Imported) *columnGroups {
+	p := partsOfUser(row)
+	p.grow = b.m.Version >= 2
+	if row.User.Extended() || len(rec.Marks) > userExtension*markBytes {
+		p.add(string(store.Encode(iam.Profile{}.WithExtension(row.User.Profile))))
+	}
+	return p
+}
+
 // user imports a user. If a name is taken and last is false, it waits for a retry; see inTurn.
 func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	sent := row
@@ -49,12 +58,9 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 		return false, nil
 	}
 	refuse := func(field, reason string) (bool, error) { return refuseByRule("", field, reason) }
-	p, id := partsOfUser(row), row.User.ID
-	p.grow = b.m.Version >= 2
+	id := row.User.ID
 	rec, known := b.known(iam.ImportUser, id)
-	if row.User.Extended() || len(rec.Marks) > userExtension*markBytes {
-		p.add(string(store.Encode(iam.Profile{}.WithExtension(row.User.Profile))))
-	}
+	p := b.extendedPartsOfUser(row, rec)
 	hasOutdatedPassword := b.dropOutdatedPassword(&row, p, rec)
 	old, exists := b.tx.User(id)
 	row.User.AwaitsFactor = row.User.AwaitsFactor || (row.LeavesFactor && !b.keepsImportedFactor(row, rec))
@@ -63,8 +69,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	if b.takesRest && !b.narrows() {
 		p.marks, marks = withMarksOf(p.marks, rec.Marks, b.withheldUserParts(row.User, old)...), withMarksOf(marks, rec.Details, withheldUserDetails(row.User, old)...)
 	}
-	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
-		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(id, row.Posix) && slices.Equal(sshKeyIDs(row.SSHKeys), rec.SSHKeys) &&
+	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && b.sameBelongings(row, rec) &&
 		b.sameAccess(row, rec) && !b.outlivesSource(old, row, rec) && !b.owesPasswordDate(old, row, rec) && !hasOutdatedPassword
 	switch {
 	case exists && known && same && (!b.mends(old.PasswordHash, row.User.PasswordHash) || b.revivesPassword(old, row.User, false, rec)):
@@ -123,6 +128,11 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	b.remember(rec)
 	b.done(iam.ImportUser, id, outcome)
 	return false, nil
+}
+
+func (b *importing) sameBelongings(row ImportedUser, rec iam.Imported) bool {
+	return sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
+		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(row.User.ID, row.Posix) && slices.Equal(sshKeyIDs(row.SSHKeys), rec.SSHKeys)
 }
 
 // takeBelongings writes what is stored beside a user, and returns the outcome of the whole row.
