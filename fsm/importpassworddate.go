@@ -7,11 +7,15 @@ const rulePasswordDatesMayLapse versionRule = 8
 
 const passwordMayBeOld = "the password was not imported, because it may be an old one. If it is current, set password_changed_at in the source"
 
+// lostDateEarlier tells whether the password lost its date under a release that recorded no dates.
+func (b *importing) lostDateEarlier(row ImportedUser, rec iam.Imported) bool {
+	return b.m.Has(rulePasswordDatesMayLapse) && row.User.PasswordChangedAt == 0 && rec.PasswordDate == 0 && rec.PasswordSet == 0
+}
+
 // owesPasswordDate tells whether the user's password came with a date from the source, and the record does not say so yet.
 func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Imported) bool {
 	date := row.User.PasswordChangedAt
-	lostDateEarlier := date == 0 && rec.PasswordDate == 0 && rec.PasswordSet == 0 // under a release that recorded no dates
-	if lostDateEarlier && u.PasswordHash == row.User.PasswordHash && !iam.Unusable(u.PasswordHash) {
+	if b.lostDateEarlier(row, rec) && u.PasswordHash == row.User.PasswordHash && !iam.Unusable(u.PasswordHash) {
 		date = u.PasswordChangedAt
 	}
 	return b.m.Has(rulePasswordDatesMayLapse) && date != 0 && date == u.PasswordChangedAt && date != rec.PasswordDate
@@ -78,7 +82,8 @@ func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imp
 		rec.UndatedRowTime = 0
 		rec.PasswordSet = 0
 	}
-	if hasLostDate && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
+	wasWithheld := b.lostDateEarlier(row, *rec) && len(was.Marks) > 0 && u.PasswordHash != row.User.PasswordHash && !iam.Unusable(u.PasswordHash)
+	if (hasLostDate || wasWithheld) && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
 		rec.NoPassword = rec.NoPassword && (was.NoPassword || iam.Unusable(u.PasswordHash))
 		rec.Marks = withMarksOf(rec.Marks, was.Marks, userPassword)
 	}

@@ -116,26 +116,33 @@ func TestOlderCopyDoesNotReplaceAnUndatedPassword(t *testing.T) {
 }
 
 func TestPasswordThatLostItsDateUnderAnEarlierRelease(t *testing.T) {
-	m := peopled(t)
-	s := importInto(m)
-	m.write(func(tx *store.Tx, meta Meta) {
-		meta.Version = 7
-		first := s.command(people(theirs(3, "cat", "dated")))
-		if _, err := first.apply(tx, meta); err != nil {
-			t.Fatal(err)
+	for here, want := range map[string]string{"dated": "later", "rehashed": "rehashed"} {
+		m := peopled(t)
+		s := importInto(m)
+		m.write(func(tx *store.Tx, meta Meta) {
+			meta.Version = 7
+			first := s.command(people(theirs(3, "cat", "dated")))
+			if _, err := first.apply(tx, meta); err != nil {
+				t.Fatal(err)
+			}
+			s.cursor = first.Cursor
+			u, _ := tx.User(id('u', 3))
+			u.PasswordHash = here
+			tx.PutUser(u)
+		})
+		for _, hash := range []string{"dated", "later"} {
+			b := people(with(theirs(3, "cat", hash), func(u *iam.User) { u.PasswordChangedAt = 0 }))
+			b.UndatedPasswords = true
+			s.bring(b)
 		}
-		s.cursor = first.Cursor
-	})
-	for _, hash := range []string{"dated", "later"} {
-		b := people(with(theirs(3, "cat", hash), func(u *iam.User) { u.PasswordChangedAt = 0 }))
-		b.UndatedPasswords = true
-		s.bring(b)
+		m.view(func(r *store.Reader) {
+			u, _ := r.User(id('u', 3))
+			rec, _ := r.Imported(iam.ImportUser, u.ID)
+			if hasArrived := HadHash(rec, "later"); u.PasswordHash != want || hasArrived != (want == "later") { // verify relies on the record
+				t.Errorf("%s: got %s, recorded as arrived %t", here, u.PasswordHash, hasArrived)
+			}
+		})
 	}
-	m.view(func(r *store.Reader) {
-		if u, _ := r.User(id('u', 3)); u.PasswordHash != "later" {
-			t.Errorf("got %s", u.PasswordHash)
-		}
-	})
 }
 
 func TestOlderCopyWithoutTheDateColumn(t *testing.T) {
