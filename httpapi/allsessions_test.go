@@ -4,13 +4,17 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestAllSessions: administrators find the sessions of all users and end one of them, which the others survive.
 func TestAllSessions(t *testing.T) {
 	s := newStack(t)
+	earlier := time.Now() // sessions are sorted by ID, which is random within a millisecond
+	testwait.Until(t, "the next millisecond", func() bool { return time.Since(earlier) > time.Millisecond })
 	again := decoded[api.TokenResponse](t, s.do(s.public, call{method: "POST", path: v1 + "/auth/token", json: loginBody("alice", password)}))
 	list := func(query string) (out api.UserSessions) {
 		t.Helper()
