@@ -197,3 +197,119 @@ func noteOwnerActive(tx *store.Tx, m Meta, k iam.APIKey) {
 func usedKeySince(tx *store.Tx, owner iam.ID, since iam.Time) bool {
 	return slices.ContainsFunc(tx.APIKeysOf(owner), func(k iam.APIKey) bool { return k.LastUsed >= since })
 }
+
+// A group that a provider no longer shows may only be hidden or renamed. Its members lose it at once, but their API keys and device
+// passwords for its applications stay stored. These open nothing meanwhile, because each use checks the application's access rules.
+
+// doubtKeys follows a change of a user's roles and groups. It marks the keys that an inferred loss stops, and unmarks those that work again.
+func doubtKeys(tx *store.Tx, m Meta, old, u iam.User) {
+	gains := lacks(old.Roles, u.Roles) || lacks(old.Groups, u.Groups)
+	if !m.Has(ruleKeysOutlastDoubt) || (!m.inferred && !gains) {
+		return
+	}
+	for _, k := range tx.APIKeysOf(u.ID) {
+		stops := m.inferred && access.HasApplicationOfKey(&tx.Reader, old, k) && !access.HasApplicationOfKey(&tx.Reader, u, k)
+		if stops && k.SSH == nil && !access.KeyOfUserEnded(trustedMoment(tx, m), k, old) {
+			k.InDoubtSince = m.At
+			tx.PutAPIKey(k)
+		} else {
+			endDoubtOfKey(tx, m, u, k)
+		}
+	}
+}
+
+// endDoubtOfKey makes a key last again if its owner has regained its application in time.
+func endDoubtOfKey(tx *store.Tx, m Meta, owner iam.User, k iam.APIKey) {
+	if k.InDoubtSince == 0 || !access.HasApplicationOfKey(&tx.Reader, owner, k) || access.KeyOfUserEnded(trustedMoment(tx, m), k, owner) {
+		return
+	}
+	k.InDoubtSince = 0
+	k.DoubtEnded = m.Index
+	tx.PutAPIKey(k)
+}
+
+// endDoubtOfUsedKey notices access that has returned by a change of a group or a client, which writes no user.
+func endDoubtOfUsedKey(tx *store.Tx, m Meta, k iam.APIKey) {
+	if k.InDoubtSince != 0 {
+		owner, _ := tx.User(k.Owner)
+		endDoubtOfKey(tx, m, owner, k)
+	}
+}
+
+// noteLostMemberships records for sites whether a command has taken roles or groups from a user by a decision.
+func noteLostMemberships(m Meta, cmd Command, before *store.Reader, u iam.User, losses *iam.MembershipLosses) {
+	old, _ := before.User(u.ID)
+	loses := lacks(u.Roles, old.Roles) || lacks(u.Groups, old.Groups)
+	if !loses || !m.Has(ruleKeysOutlastDoubt) {
+		return
+	}
+	if update, isUpdate := cmd.(*UpdateUser); isUpdate && update.Inferred {
+		losses.Inferred = m.Index
+	} else {
+		losses.Decided = m.Index
+	}
+}
+
+// MaxResumedKeys bounds the keys of one ResumeAPIKeys.
+const MaxResumedKeys = 200
+
+// ResumeAPIKeys makes API keys work again that a restore or a recovery has suspended, or revokes them. Invariant: a key that has ended for
+// any other reason stays ended. Keys that are not suspended are passed over. Its value is the ids of the keys that it changed.
+type ResumeAPIKeys struct {
+	IDs    []iam.ID `cbor:"1,keyasint"`
+	Revoke bool     `cbor:"2,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*ResumeAPIKeys) Kind() Kind { return kindResumeAPIKeys }
+
+// Revokes implements Command. No node accepts a suspended key, so revoking one takes nothing away.
+func (*ResumeAPIKeys) Revokes() bool { return false }
+
+// event is zero because apply writes an entry for each key.
+func (*ResumeAPIKeys) event() Event { return Event{} }
+
+// Validate implements Command.
+func (c *ResumeAPIKeys) Validate() error {
+	if len(c.IDs) > MaxResumedKeys {
+		return iam.Errorf(iam.InternalError, "One command can resume at most %d API keys.", MaxResumedKeys)
+	}
+	return nil
+}
+
+func (c *ResumeAPIKeys) apply(tx *store.Tx, m Meta) (any, error) {
+	changed := []iam.ID{}
+	for _, id := range c.IDs {
+		k, exists := tx.APIKey(id)
+		if !exists || !access.APIKeySuspended(&tx.Reader, k) || access.APIKeyEnded(momentOf(tx, m), k) {
+			continue
+		}
+		changed = append(changed, id)
+		if c.Revoke {
+			tx.DeleteAPIKey(id)
+			granted(tx, m, string(k.Type())+".revoked", ownerInAudit(k), []string{id.String()})
+			continue
+		}
+		k.Index = m.Index
+		tx.PutAPIKey(k)
+		granted(tx, m, string(k.Type())+".resumed", ownerInAudit(k), []string{id.String()})
+	}
+	return changed, nil
+}
+
+const ruleLapsedKeysStay versionRule = 8 // a service's key that expires without a successor leaves a record
+
+// recordLapsedKeys keeps the alarm ringing for the expired keys that services still need. No secret matches such a record. It stays until
+// somebody revokes it or creates another key for the service.
+func recordLapsedKeys(tx *store.Tx, m Meta, since int) {
+	if !m.Has(ruleLapsedKeysStay) {
+		return
+	}
+	for _, c := range slices.Clone(tx.ChangesSince(since)) {
+		if k, isKey := c.Row.(iam.APIKey); isKey && c.Deleted && access.ServiceKeyLapsed(momentOf(tx, m), k) {
+			k.ExpiresAt = 0
+			k.Digest = slices.Concat(k.ID[:], k.ID[:])
+			tx.PutAPIKey(k)
+		}
+	}
+}

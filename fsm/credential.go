@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -145,3 +146,134 @@ func checkCaller(tx *store.Tx, user, caller iam.ID) error {
 
 // withdrew notes that an import has removed a credential, which every node must know before it is answered.
 func (b *importing) withdrew() { b.out.Revoked = b.out.Revoked || b.m.Version >= 4 }
+
+// endCredentials removes those credentials of a user or a client that end at the event. The order of access.Credentials is that of the
+// audit entries. Roles and groups go with a connected account, so a caller that then writes the user must call reloadMemberships first.
+func endCredentials(tx *store.Tx, m Meta, owner iam.ID, event access.CredentialEvent) {
+	for _, kind := range access.Credentials() {
+		if kind.EndsAt(event) {
+			removeCredentials(tx, m, owner, kind.Type, event)
+		}
+	}
+}
+
+// removeCredentials removes an owner's credentials of one kind, including expired ones.
+func removeCredentials(tx *store.Tx, m Meta, owner iam.ID, of iam.CredentialType, event access.CredentialEvent) {
+	switch of {
+	case iam.TypePassword, iam.TypeSitePassword, iam.TypeClientSecret: // fields of the owner's row, which the command writes itself
+	case iam.TypeGroupInvitation: // see endOutdatedInvitations
+	case iam.TypePasskey:
+		removeFactorsOfKind(tx, owner, iam.FactorPasskey)
+	case iam.TypeAuthenticatorApp:
+		removeFactorsOfKind(tx, owner, iam.FactorTOTP)
+	case iam.TypeRecoveryCodes:
+		removeFactorsOfKind(tx, owner, iam.FactorRecovery)
+	case iam.TypeEmailCodes:
+		removeFactorsOfKind(tx, owner, iam.FactorEmail)
+	case iam.TypeSMSCodes:
+		removeFactorsOfKind(tx, owner, iam.FactorSMS)
+	case iam.TypeConnectedAccount:
+		removeLinksAt(tx, m, owner, event)
+	case iam.TypeSetupLink, iam.TypeSetupCode, iam.TypeOneTimeCode:
+		tx.DeleteTicket(ticketKinds[of].purpose, owner)
+	case iam.TypeAPIKey, iam.TypeDevicePassword, iam.TypeSSHCertificate:
+		if kind, _ := access.KindOfCredential(of); m.suspendsKeys && kind.Restore == access.RestoreSuspends {
+			return
+		}
+		removeAPIKeys(tx, owner, func(k iam.APIKey) bool { return k.Type() == of })
+	case iam.TypeSSHKey:
+		removeMatchingSSHKeys(tx, m, owner, func(iam.SSHKey) bool { return true })
+	}
+}
+
+func removeFactorsOfKind(tx *store.Tx, user iam.ID, kind iam.FactorKind) {
+	for _, f := range tx.FactorsOf(user) {
+		if f.Kind == kind {
+			tx.DeleteFactor(user, f.ID)
+		}
+	}
+}
+
+func removeLinksAt(tx *store.Tx, m Meta, user iam.ID, event access.CredentialEvent) {
+	switch u, _ := tx.User(user); event {
+	case access.FactorsReset, access.Recovered: // the owner must still be able to sign in
+		removeAddedLinks(tx, m, u)
+	case access.UserDeleted: // the memberships go with the account, and need no audit entries
+		for _, l := range tx.LinksOf(user) {
+			tx.DeleteLink(user, l.Provider)
+		}
+	default:
+		removeLinks(tx, m, &u)
+	}
+}
+
+// recoverAccount ends what somebody else may have added with the password that they chose for a user, which the caller then replaces.
+// A mailbox alone must not remove a second factor, so passkeys are left to removeFactorsSince and passOnHelpDeskMaker.
+func recoverAccount(tx *store.Tx, m Meta, u *iam.User) {
+	if !m.Has(ruleRecoveryEndsCredentials) {
+		return
+	}
+	endCredentials(tx, m, u.ID, access.Recovered)
+	reloadMemberships(tx, u)
+}
+
+// passOnHelpDeskMaker is called when a credential ends. If the help desk could sign in with it, the passkeys, connected accounts
+// and SSH keys that were added since are recorded as that maker's. The account need not be protected yet:
+// doctor must warn if it is protected later.
+func passOnHelpDeskMaker(tx *store.Tx, m Meta, ended iam.MadeCredential) {
+	if !m.Has(ruleRecoveryEndsCredentials) || !access.LetsHelpDeskIn(momentOf(tx, m), ended) {
+		return
+	}
+	recorded := tx.MadeFor(ended.Owner)
+	record := func(t iam.CredentialType, id iam.ID, added iam.Time) {
+		if added >= ended.At && !slices.ContainsFunc(recorded, func(made iam.MadeCredential) bool { return made.ID == id }) {
+			tx.PutMade(iam.MadeCredential{Owner: ended.Owner, Type: t, ID: id, Maker: ended.Maker, At: ended.At, MadeAs: ended.MadeAs})
+		}
+	}
+	fed, _ := tx.FedRow(iam.FedKindUser, ended.Owner)
+	for _, f := range tx.FactorsOf(ended.Owner) {
+		if f.Kind == iam.FactorPasskey && f.Index != m.Index && !slices.Contains(fed.Passkeys, f.ID) {
+			record(iam.TypePasskey, f.ID, f.CreatedAt)
+		}
+	}
+	for _, l := range tx.LinksOf(ended.Owner) {
+		if p, _ := tx.Provider(l.Provider); p.Kind != iam.ProviderLDAP {
+			record(iam.TypeConnectedAccount, l.Provider, l.LinkedAt)
+		}
+	}
+	for _, k := range tx.SSHKeysOf(ended.Owner) {
+		if !k.Fed {
+			record(iam.TypeSSHKey, k.ID, k.CreatedAt)
+		}
+	}
+}
+
+// ruleDepartureKeepsFactors: a reset removes nothing more because the maker of an earlier link has left.
+const ruleDepartureKeepsFactors versionRule = 8
+
+// removeHelpDeskAdditions is for an administrator's new password or link. It removes the second factors that the help desk may have
+// added to a protected account.
+func removeHelpDeskAdditions(tx *store.Tx, m Meta, u *iam.User) (removedLastFactor bool) {
+	opened := access.OpenedByHelpDeskAt(momentOf(tx, m), *u)
+	if byFormer := access.OpenedByFormerStaffAt(momentOf(tx, m), *u); byFormer != 0 && !m.Has(ruleDepartureKeepsFactors) {
+		opened = min(cmp.Or(opened, byFormer), byFormer)
+		recoverAccount(tx, m, u)
+	}
+	return opened != 0 && removeFactorsSince(tx, m, u.ID, opened)
+}
+
+// removeFactorsSince removes the second factors that were added while somebody else could sign in as the user. The caller ends the
+// user's sessions.
+func removeFactorsSince(tx *store.Tx, m Meta, user iam.ID, since iam.Time) (removedLast bool) {
+	if !m.Has(ruleRecoveryEndsCredentials) || !HasSecondFactor(&tx.Reader, user) {
+		return false
+	}
+	fed, _ := tx.FedRow(iam.FedKindUser, user)
+	for _, f := range tx.FactorsOf(user) {
+		if f.CreatedAt >= since && !slices.Contains(fed.Passkeys, f.ID) {
+			removeFactor(tx, f)
+			granted(tx, m, "factor.removed", user.String(), []string{"account_recovered"})
+		}
+	}
+	return !HasSecondFactor(&tx.Reader, user)
+}

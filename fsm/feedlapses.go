@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -68,4 +70,141 @@ func followPersonalKeysLapse(tx *store.Tx, m Meta, earlier, head iam.FeedHead) {
 		marks.APIKeys = m.Index
 		tx.PutRuleMarks(marks)
 	}
+}
+
+// A center records who has lost which application, because the access may be back before a site gets its next feed.
+
+func recordsLostApplications(tx *store.Tx, m Meta) bool {
+	return m.Has(ruleLapsesReachSites) && tx.SiteCount() > 0
+}
+
+// noteClosedApplications follows a change of one user.
+func noteClosedApplications(tx *store.Tx, m Meta, user iam.ID, closed []iam.Client) {
+	if len(closed) == 0 || m.inferred || !recordsLostApplications(tx, m) {
+		return
+	}
+	var lost []iam.LostApplication
+	for _, c := range closed {
+		lost = append(lost, iam.LostApplication{Client: c.ID, Index: m.Index})
+	}
+	noteLostApplications(tx, user, lost...)
+}
+
+// noteLostApplications adds to a user's iam.RuleMarks.LostApplications, and drops those of deleted clients.
+func noteLostApplications(tx *store.Tx, user iam.ID, lost ...iam.LostApplication) {
+	marks := tx.RuleMarks(user)
+	all := marks.LostApplications
+	for _, one := range lost {
+		all = iam.WithLostApplication(all, one)
+	}
+	if slices.Equal(all, marks.LostApplications) {
+		return
+	}
+	marks.LostApplications = slices.DeleteFunc(all, func(l iam.LostApplication) bool {
+		_, exists := tx.Client(l.Client)
+		return !exists
+	})
+	tx.PutRuleMarks(marks)
+}
+
+// beginPeopleReview follows a change of a group or of access rules, which can affect too many people for one command.
+func beginPeopleReview(tx *store.Tx, m Meta, c iam.Client) {
+	if !recordsLostApplications(tx, m) {
+		return
+	}
+	review, pending := tx.Review(c.ID)
+	if !pending {
+		review = iam.Review{Client: c.ID, From: m.Index}
+	}
+	review.ForSites = iam.PeopleReview{From: cmp.Or(review.ForSites.From, m.Index)}
+	tx.PutReview(review)
+}
+
+// someSiteMayHave tells whether a site gets a client, or was ever sent it and may keep dormant keys.
+func someSiteMayHave(tx *store.Tx, client iam.ID) bool {
+	return slices.ContainsFunc(tx.Sites(iam.ID{}, math.MaxInt32), func(s iam.Site) bool {
+		return !s.Retired() && (slices.Contains(s.Clients, client) || tx.SentRows(s.ID, client.Ending()).Rows.Has(client))
+	})
+}
+
+// reviewPeople looks at the next users, and returns what is left to do.
+func (s *reviewStep) reviewPeople(people iam.PeopleReview, client iam.Client) iam.PeopleReview {
+	if people.From == 0 {
+		return people
+	}
+	if client.ID.IsZero() || (people.After.IsZero() && !someSiteMayHave(s.tx, client.ID)) {
+		s.looked += s.tx.SiteCount()
+		return iam.PeopleReview{}
+	}
+	for _, u := range s.tx.Users(people.After, maxReviewed-s.looked+1) {
+		if s.spent() {
+			return people
+		}
+		noteLostApplications(s.tx, u.ID, access.LostByRules(&s.tx.Reader, u, &client, people.From))
+		people.After = u.ID
+		s.looked++
+	}
+	return iam.PeopleReview{}
+}
+
+// A restored center signs everybody out at its sites, because it may have lost revocations that never reached them. That is only a
+// doubt, so a site suspends its API keys and device passwords, as the center does with its own. ResumeAPIKeys settles them.
+
+// suspendKeysAfterRestore is part of each step of a feed; see access.APIKeySuspended.
+func suspendKeysAfterRestore(tx *store.Tx, m Meta, in iam.FeedIntake) {
+	if in.SharedHistory == 0 {
+		return
+	}
+	marks := tx.RuleMarks(iam.ID{})
+	marks.CenterRestored = m.Index
+	tx.PutRuleMarks(marks)
+}
+
+// sinceLastFeedOf returns a feeding that compares this feed with the last one that had a dormant row, instead of the previous one.
+func (f feeding) sinceLastFeedOf(id iam.ID) feeding {
+	d, _ := f.tx.DormantAccount(id)
+	if d.LastFeed == nil {
+		return f
+	}
+	center, _ := f.tx.Center()
+	f.knownUntil = center.Begun.KnownUntil(d.LastFeed.AsHead())
+	if suspended := f.tx.RuleMarks(iam.ID{}).CenterRestored >= d.Index; suspended {
+		f.sharedHistory = center.Begun.SharedHistory(d.LastFeed.AsHead())
+	}
+	return f
+}
+
+// noActSince compares two log indexes of the center's last act of one kind. It is true if a restore has kept or rewound the index.
+func (f feeding) noActSince(was, is uint64) bool { return is <= was && is < f.sharedHistory }
+
+// withoutUndoneActs returns a person's previous row without the acts that a restore has undone, so that the change isn't taken for a new act.
+func (f feeding) withoutUndoneActs(was, is iam.FedRow) iam.FedRow {
+	if f.noActSince(was.Factors, is.Factors) {
+		was.Factors = is.Factors
+	}
+	if f.noActSince(was.Losses.Decided, is.Losses.Decided) {
+		was.Losses.Decided = is.Losses.Decided
+	}
+	return was
+}
+
+// signingOut returns the Meta for signing out a user or client. It spares their keys if nothing but a restore explains the sign-out.
+func (f feeding) signingOut(was, is iam.FedRow) Meta {
+	m := f.sparing()
+	hasNewPassword := is.PasswordChangedAt > was.PasswordChangedAt
+	m.suspendsKeys = f.noActSince(was.Sessions.Index, is.Sessions.Index) && !hasNewPassword
+	return m
+}
+
+// revokeFedClient ends a client's tokens and sessions, as the center has done since the last feed.
+func (f feeding) revokeFedClient(c iam.Client, was, is iam.FedRow) {
+	m := f.signingOut(was, is)
+	if m.suspendsKeys {
+		marks := f.tx.RuleMarks(c.ID)
+		marks.APIKeys = access.KeysValidFrom(&f.tx.Reader, &c)
+		marks.Returned = m.Index
+		f.tx.PutRuleMarks(marks)
+	}
+	_, _ = (&RevokeIssued{Client: c.ClientID}).apply(f.tx, m) // which refuses nothing
+	f.audit("client.revoked", c.ClientID)
 }

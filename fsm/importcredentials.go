@@ -2,6 +2,9 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -95,4 +98,267 @@ func (b *importing) endReplacedSecret(row ImportedClient) {
 	wanted.SecretHash = row.Client.SecretHash
 	wanted.SecretDigest = row.Client.SecretDigest
 	b.done(iam.ImportClient, old.ID, b.putClient(old, narrowedClient(old, wanted), true))
+}
+
+// A password that its source has replaced must stop working, even if Keystone can't check the new hash; see ruleReplacedHashesEnd.
+
+// untoldDigest is the ImportedUser.Hash of a row that says nothing about the password.
+var untoldDigest = sha256.Sum256(nil)
+
+// outlivesSource tells whether an imported password still works, although the source has an unsupported hash. It does not ask whether the
+// row has changed, because earlier releases recorded such a change without applying it.
+func (b *importing) outlivesSource(here iam.User, row ImportedUser, rec iam.Imported) bool {
+	unsupported := iam.Unusable(row.User.PasswordHash) && !row.hasNoPassword() && !bytes.Equal(row.Hash, untoldDigest[:])
+	setHere := here.PasswordChangedAt > cmp.Or(row.User.PasswordChangedAt, rec.PasswordSet)
+	return b.m.Has(ruleReplacedHashesEnd) && unsupported && !setHere && !iam.Unusable(here.PasswordHash)
+}
+
+// secretOutlivesSource is outlivesSource for a client. A secret that was created in Keystone has a digest, and no hash.
+func (b *importing) secretOutlivesSource(here, source iam.Client, p *columnGroups) bool {
+	unsupported := iam.Unusable(source.SecretHash) && !isMarkOfHash(p.marks, clientSecret, "")
+	isImported := here.SecretDigest == nil && here.SecretHash != ""
+	return b.m.Has(ruleReplacedHashesEnd) && unsupported && isImported && !iam.Unusable(here.SecretHash)
+}
+
+// takeUnsupportedHash replaces the password. The hash may come from a wrong mapping, so it counts as a new password, which ends lasting
+// credentials, only if the source dates it as one.
+func takeUnsupportedHash(u *iam.User, source iam.User) {
+	u.PasswordHash = source.PasswordHash
+	if u.PasswordHash == iam.UnusableHash {
+		u.PasswordHash = iam.UnsupportedHash
+	}
+	u.PasswordChangedAt = max(u.PasswordChangedAt, source.PasswordChangedAt)
+}
+
+// endLoginsOfReplacedPassword signs a user out after takeUnsupportedHash.
+func (b *importing) endLoginsOfReplacedPassword(old iam.User, row ImportedUser, was iam.Imported) {
+	if !old.ID.IsZero() && b.outlivesSource(old, row, was) {
+		endLoginsOf(b.tx, b.m, old.ID)
+		revokeIssued(b.tx, b.m, iam.RevokedUser, old.ID.String())
+		b.out.Revoked = true
+	}
+}
+
+// isMarkOfHash tells whether a part of a row was made from this hash of the source.
+func isMarkOfHash(marks []byte, part int, hash string) bool {
+	sum := sha256.Sum256([]byte(hash))
+	p := &columnGroups{}
+	p.add(string(sum[:]))
+	return markAt(p.marks, 0) == markAt(marks, part)
+}
+
+// rulePasswordDatesMayLapse: a source that stops dating its passwords, for a while or for good, can still replace those that it has brought.
+const rulePasswordDatesMayLapse versionRule = 8
+
+const passwordMayBeOld = "the password was not imported, because it may be an old one. If it is current, set password_changed_at in the source"
+
+// lostDateEarlier tells whether the password lost its date under a release that recorded no dates.
+func (b *importing) lostDateEarlier(row ImportedUser, rec iam.Imported) bool {
+	return b.m.Has(rulePasswordDatesMayLapse) && row.User.PasswordChangedAt == 0 && rec.PasswordDate == 0 && rec.PasswordSet == 0
+}
+
+// owesPasswordDate tells whether the user's password came with a date from the source, and the record does not say so yet.
+func (b *importing) owesPasswordDate(u iam.User, row ImportedUser, rec iam.Imported) bool {
+	date := row.User.PasswordChangedAt
+	if b.lostDateEarlier(row, rec) && u.PasswordHash == row.User.PasswordHash && !iam.Unusable(u.PasswordHash) {
+		date = u.PasswordChangedAt
+	}
+	return b.m.Has(rulePasswordDatesMayLapse) && date != 0 && date == u.PasswordChangedAt && date != rec.PasswordDate
+}
+
+// followsUndatedPassword tells whether a row without a date may replace a dated password. An older copy, in which the date was still
+// empty, must not bring an old password back.
+func (b *importing) followsUndatedPassword(u *iam.User, row ImportedUser, rec iam.Imported) bool {
+	isLaterRow := row.User.UpdatedAt > rec.PasswordDate
+	isUndatedRemoval := row.User.UpdatedAt == 0 && row.hasNoPassword()
+	hasGoneBack := row.User.UpdatedAt != 0 && row.User.UpdatedAt < min(u.UpdatedAt, rec.PasswordDate)
+	return row.User.PasswordChangedAt == 0 && !hasGoneBack && (b.batch.UndatedPasswords || isLaterRow || isUndatedRemoval)
+}
+
+// predatesUndatedPassword tells whether the row comes from an older copy than the password that has lost its date. Many applications
+// leave updated_at empty until a row's first change.
+func (b *importing) predatesUndatedPassword(row ImportedUser, rec iam.Imported) bool {
+	hasNoDates := b.batch.UndatedPasswords && row.User.UpdatedAt == 0
+	isOlderRow := rec.UndatedRowTime != 0 && row.User.UpdatedAt < rec.UndatedRowTime
+	return isOlderRow && !hasNoDates && row.User.PasswordChangedAt < rec.UndatedRowTime
+}
+
+// dropOutdatedPassword keeps a row of an older copy from changing the password, or what is recorded about it.
+func (b *importing) dropOutdatedPassword(row *ImportedUser, p *columnGroups, rec iam.Imported) (differed bool) {
+	if !b.predatesUndatedPassword(*row, rec) {
+		return false
+	}
+	differed = p.changed(rec.Marks, userPassword)
+	p.marks = withMarksOf(p.marks, rec.Marks, userPassword)
+	row.User.PasswordHash = iam.UnusableHash
+	row.User.PasswordChangedAt = 0
+	row.Hash = untoldDigest[:]
+	if rec.NoPassword {
+		row.Hash = noPasswordDigest[:]
+	}
+	return differed
+}
+
+// alignPasswordDate makes the date of an imported password comparable with a row that has lost its date, or got it back.
+func (b *importing) alignPasswordDate(u *iam.User, row ImportedUser, rec *iam.Imported) {
+	date := row.User.PasswordChangedAt
+	staysRemoved := rec.NoPassword && row.hasNoPassword()
+	hasChangedUndated := u.PasswordChangedAt == rec.PasswordSet && (rec.PasswordSet != rec.PasswordDate || staysRemoved)
+	switch {
+	case rec.PasswordDate == 0:
+	case u.PasswordChangedAt == rec.PasswordDate && b.followsUndatedPassword(u, row, *rec):
+		rec.PasswordSet = rec.PasswordDate
+	case hasChangedUndated && date >= rec.PasswordDate && !b.takesRest:
+		u.PasswordChangedAt = date
+		rec.PasswordSet = 0
+	}
+}
+
+// recordPasswordDate ends a merge. If only the missing date could tell whether the row's password or the local one is newer, the row's stays new.
+func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imported, rec *iam.Imported) {
+	if b.owesPasswordDate(u, row, *rec) {
+		rec.PasswordDate = u.PasswordChangedAt
+	}
+	hasLostDate := row.User.PasswordChangedAt == 0 && rec.PasswordDate != 0
+	switch {
+	case hasLostDate && rec.PasswordSet != 0:
+		rec.UndatedRowTime = max(rec.UndatedRowTime, min(row.User.UpdatedAt, b.m.At)) // a future time must not hold changes back
+	case rec.UndatedRowTime != 0 && rec.PasswordDate > was.PasswordDate:
+		rec.UndatedRowTime = 0
+		rec.PasswordSet = 0
+	}
+	wasWithheld := b.lostDateEarlier(row, *rec) && len(was.Marks) > 0 && u.PasswordHash != row.User.PasswordHash && !iam.Unusable(u.PasswordHash)
+	if (hasLostDate || wasWithheld) && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
+		rec.NoPassword = rec.NoPassword && (was.NoPassword || iam.Unusable(u.PasswordHash))
+		rec.Marks = withMarksOf(rec.Marks, was.Marks, userPassword)
+	}
+}
+
+const fieldSSHKeys = "ssh_keys"
+
+func (c *ImportBatch) hasSSHKeys() bool {
+	return slices.ContainsFunc(c.Users, func(u ImportedUser) bool { return len(u.SSHKeys) > 0 })
+}
+
+func checkImportedSSHKeys(r ImportedUser) error {
+	wrong := func(k iam.SSHKey) bool { return !k.Storable() || k.Fed || iam.CheckSSHKeyName(k.Name) != nil }
+	if len(r.SSHKeys) > iam.MaxSSHKeys || slices.ContainsFunc(r.SSHKeys, wrong) {
+		return iam.Invalid(fieldSSHKeys, "must have at most %d entries, each with a name and a public key", iam.MaxSSHKeys)
+	}
+	return nil
+}
+
+func sshKeyIDs(keys []iam.SSHKey) (ids []iam.ID) {
+	for _, k := range keys {
+		ids = append(ids, k.ID)
+	}
+	return ids
+}
+
+// sshKeys follows the keys that the source adds and removes. A key that was added here stays, and one that was removed here does not
+// come back.
+func (b *importing) sshKeys(row ImportedUser, rec *iam.Imported) (changed bool) {
+	user, theirs := row.User.ID, sshKeyIDs(row.SSHKeys)
+	if len(theirs)+len(rec.SSHKeys) == 0 {
+		return false
+	}
+	gone := iam.Without(rec.SSHKeys, theirs)
+	if changed = removeMatchingSSHKeys(b.tx, b.m, user, func(k iam.SSHKey) bool { return slices.Contains(gone, k.ID) }); changed {
+		b.withdrew()
+	}
+	u, _ := b.tx.User(user)
+	var added []string
+	for _, k := range row.SSHKeys {
+		here := b.tx.SSHKeysOf(user)
+		isHere := slices.ContainsFunc(here, func(other iam.SSHKey) bool { return other.ID == k.ID || bytes.Equal(other.PublicKey, k.PublicKey) })
+		switch {
+		case isHere || slices.Contains(rec.SSHKeys, k.ID):
+		case u.Hold == iam.HoldLockedDown:
+			b.note(fieldSSHKeys, "an SSH key was left out, because an administrator has blocked the account with \"keystone user lock-down\". An import adds no keys to such an account")
+		case len(here) >= iam.MaxSSHKeys:
+			b.note(fieldSSHKeys, "an SSH key was left out, because the user has too many keys")
+		default:
+			if k.User = user; k.CreatedAt == 0 {
+				k.CreatedAt = b.m.At
+			}
+			b.tx.PutSSHKey(k)
+			added = append(added, k.Fingerprint())
+		}
+	}
+	if rec.Marks != nil { // the keys of a newly imported user get no audit entry of their own
+		noteSSHKeyChange(b.tx, b.m, "ssh_key.added", user, added...)
+	}
+	rec.SSHKeys = theirs
+	return changed || len(added) > 0
+}
+
+// fieldLinks is what the API calls the identities of an imported user at identity providers.
+const fieldLinks = "linked_identities"
+
+func checkImportedLinks(r ImportedUser) error {
+	if len(r.Links) > iam.MaxImportedIdentities {
+		return iam.Invalid(fieldLinks, "must have at most %d entries", iam.MaxImportedIdentities)
+	}
+	for _, l := range r.Links {
+		if l.User != r.User.ID || l.Check() != nil || !r.TellsLinks {
+			return iam.Invalid(fieldLinks, "must each have the fields \"provider\" and \"subject\". The subject is the user's ID at the provider, and must be at most 255 bytes long. "+
+				"The optional field \"account\" must be at most 255 characters long")
+		}
+	}
+	return nil
+}
+
+// linkID stands for an identity in what an import remembers, where a subject would take more room.
+func linkID(l iam.Link) iam.ID { return iam.ImportedLinkID(l) }
+
+func linkIDs(links []iam.Link) []iam.ID {
+	ids := make([]iam.ID, len(links))
+	for i := range links {
+		ids[i] = linkID(links[i])
+	}
+	return ids
+}
+
+// sameLinks tells whether the source has the identities that it had when the user was imported last, or does not tell.
+func sameLinks(rec iam.Imported, row ImportedUser) bool {
+	return !row.TellsLinks || slices.Equal(rec.Links, linkIDs(row.Links))
+}
+
+// links brings the identities that are new at the source, and removes those that are gone there. One that was unlinked here does
+// not come back while the source has the same.
+func (b *importing) links(row ImportedUser, rec *iam.Imported) (changed bool) {
+	if sameLinks(*rec, row) {
+		return false
+	}
+	now := linkIDs(row.Links)
+	for _, l := range b.tx.LinksOf(row.User.ID) {
+		if id := linkID(l); slices.Contains(rec.Links, id) && !slices.Contains(now, id) {
+			withdrawLink(b.tx, b.m, l.User, l.Provider)
+			b.withdrew()
+			changed = true
+		}
+	}
+	for i, l := range row.Links {
+		if slices.Contains(rec.Links, now[i]) {
+			continue
+		}
+		p, known := b.tx.Provider(l.Provider)
+		if !known { // it was deleted just now
+			continue
+		}
+		holder, taken := b.tx.LinkBySubject(l.Provider, l.Subject)
+		_, has := b.tx.Link(l.User, l.Provider)
+		switch {
+		case taken && holder.User == l.User:
+		case taken:
+			b.note(fieldLinks, "the link to the account at "+p.Name+" was not imported, because that account is already linked to another user in Keystone")
+		case has:
+			b.note(fieldLinks, "the user is already linked to another account at "+p.Name+", so Keystone keeps that link and does not import the new link")
+		default:
+			putLink(b.tx, b.m, l)
+			changed = true
+		}
+	}
+	rec.Links = now
+	return changed
 }

@@ -1,9 +1,11 @@
 package fsm
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // This file keeps a refused row from hiding that its source has taken access away; see ruleRefusedRowsRestrict.
@@ -245,4 +247,108 @@ func (b *importing) noteBlocked(key ImportedKey) {
 	b.out.Notes = append(b.out.Notes, ImportNote{
 		Kind: key.Kind, ID: key.ID, Outcome: iam.ImportUpdated, Field: "is_active", Reason: "the account is disabled until you import a valid row",
 	})
+}
+
+// withholdClientRules lets a refused row change a client's sign-in settings and access rules only if it narrows them. If the row may
+// both give and take access, the client is disabled. It returns the marks of the details to merge.
+func withholdClientRules(row *ImportedClient, old iam.Client, p *columnGroups, details []byte, rec iam.Imported) []byte {
+	wanted := old
+	if p.optionalChanged(clientSignIn, rec.Marks, old.Configured()) {
+		wanted.SignIn = row.Client.SignIn
+		wanted.SAML, wanted.Protocol = old.SAML, old.Protocol // see clientDetails
+	}
+	if p.changed(rec.Marks, clientLimits) {
+		wanted.AllowedIPs = row.Client.AllowedIPs
+	}
+	clientDetails.merge(&wanted, &row.Client, rec.Details, withMarksOf(details, rec.Details, clientPreviousSecretDetail, clientHoldDetail))
+	if clientAllowsNoMore(wanted, old) {
+		return details
+	}
+	const signInAt = clientSignIn * markBytes
+	p.marks = slices.Concat(p.marks[:signInAt], rec.Marks[min(len(rec.Marks), signInAt):])
+	if !slices.Equal(wanted.AllowedIPs, old.AllowedIPs) {
+		p.marks = withMarksOf(p.marks, rec.Marks, clientLimits)
+	}
+	if !clientAllowsNoMore(old, wanted) {
+		disableUntilCorrected(row, old, p)
+	}
+	return withMarksOf(rec.Details, details, clientPreviousSecretDetail, clientHoldDetail)
+}
+
+// disableUntilCorrected makes a refused row disable its client. A client that was disabled here stays so after the correction.
+func disableUntilCorrected(row *ImportedClient, old iam.Client, p *columnGroups) {
+	if old.Active && row.Client.Active {
+		row.Client.Active = false
+		p.forget(clientActive) // as in disableBlocked
+	}
+}
+
+// clientAllowsNoMore tells whether c is certain to allow nothing that other does not. Fields that it can't rank must be equal.
+func clientAllowsNoMore(c, other iam.Client) bool {
+	addsAddress := lacks(other.RedirectURIs, c.RedirectURIs) || lacks(other.LogoutURIs, c.LogoutURIs) ||
+		lacks(other.WebOrigins, c.WebOrigins) || lacks(other.OpenPaths, c.OpenPaths)
+	addsCaller := widensAllowList(c.AllowedIPs, other.AllowedIPs) ||
+		widensAllowList(slices.Concat(c.AllowedRoles, c.AllowedGroups), slices.Concat(other.AllowedRoles, other.AllowedGroups))
+	if addsAddress || addsCaller || (other.SecondFactor && !c.SecondFactor) {
+		return false
+	}
+	c.RedirectURIs, c.LogoutURIs, c.WebOrigins, c.OpenPaths = other.RedirectURIs, other.LogoutURIs, other.WebOrigins, other.OpenPaths
+	c.AllowedIPs, c.AllowedRoles, c.AllowedGroups, c.SecondFactor = other.AllowedIPs, other.AllowedRoles, other.AllowedGroups, other.SecondFactor
+	return bytes.Equal(store.Encode(&c), store.Encode(&other))
+}
+
+// widensAllowList compares two lists that allow everything when they are empty.
+func widensAllowList[T comparable](now, was []T) bool {
+	return len(was) > 0 && (len(now) == 0 || lacks(was, now))
+}
+
+// At a site an import passes over each fed row by itself. Otherwise checkNotFed would refuse the whole batch, and the import would never
+// get past it.
+
+const (
+	fedHere    = "Keystone already has this record as a read-only copy from the main cluster. Make the change at the main cluster"
+	heldByFeed = "Users, roles or clients from the main cluster still use it"
+)
+
+// refusesFed leaves the current row out if the one that it would change is fed.
+func (b *importing) refusesFed(kind iam.ImportKind, id iam.ID, fed bool) bool {
+	if fed {
+		b.refuse(kind, id, "id", fedHere)
+	}
+	return fed
+}
+
+// keptByFeed says why a row cannot be deleted at a site, and is "" if it can.
+func (b *importing) keptByFeed(key ImportedKey) (reason string) {
+	tx := b.tx
+	if !tx.IsSite() {
+		return ""
+	}
+	var fed, held bool
+	switch key.Kind {
+	case iam.ImportScope:
+		s, _ := tx.Scope(key.ID)
+		fed = s.Fed
+		held = slices.ContainsFunc(tx.RolesWithScope(key.ID, maxDetached), func(r iam.Role) bool { return r.Fed }) ||
+			slices.ContainsFunc(tx.ClientsWithScope(key.ID, maxDetached), func(c iam.Client) bool { return c.Fed })
+	case iam.ImportRole:
+		r, _ := tx.Role(key.ID)
+		fed, held = r.Fed, slices.ContainsFunc(tx.UsersWithRole(key.ID, maxDetached), func(u iam.User) bool { return u.Fed })
+	case iam.ImportGroup:
+		g, _ := tx.Group(key.ID)
+		fed = g.Fed
+	case iam.ImportUser:
+		u, _ := tx.User(key.ID)
+		fed = u.Fed
+	case iam.ImportClient:
+		c, _ := tx.Client(key.ID)
+		fed = c.Fed
+	}
+	switch {
+	case fed:
+		return fedHere
+	case held:
+		return keptHere(key.Kind) + heldByFeed
+	}
+	return ""
 }

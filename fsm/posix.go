@@ -243,3 +243,136 @@ func recordPosixChange(tx *store.Tx, m Meta, owner posixOwner, old, p iam.PosixI
 	number("gid_number", old.PrimaryGroup, p.PrimaryGroup)
 	granted(tx, m, owner.kind()+".posix_changed", owner.id.String(), changes)
 }
+
+// movePosixRange prepares the switch to a new range. It writes nothing if it returns an error. Users and groups keep their numbers.
+func movePosixRange(tx *store.Tx, next iam.PosixRange) error {
+	var reserved []iam.PosixIdentity
+	if next != iam.DefaultPosixRange { // nobody can choose the default range's two reserved numbers anyway
+		reserved = []iam.PosixIdentity{reservedGroupNumber(iam.PosixSharedGroup, next.First), reservedGroupNumber(iam.HostSudoGroupName, next.Last)}
+	}
+	for _, p := range reserved {
+		if holder, held := tx.PosixNumberHolder(true, p.FormerNumbers[0]); held && holder.Owner != p.Owner {
+			return iam.Invalid(iam.PosixRangeSetting, "can't begin or end with %d, because a group has or had that GID. Keystone needs these two numbers for the groups %s and %s",
+				p.FormerNumbers[0], iam.PosixSharedGroup, iam.HostSudoGroupName)
+		}
+	}
+	for _, p := range reserved {
+		tx.PutPosix(p)
+	}
+	state, _ := tx.PosixState()
+	if first, last := next.Assignable(tx.IsSite()); state.Last < first || state.Last > last {
+		state.Last = 0
+	}
+	// The old range may have run out, and left some without an identity.
+	state.GroupsPending, state.UsersPending, state.After = state.Assigns, state.Assigns, iam.ID{}
+	tx.PutPosixState(state)
+	return nil
+}
+
+// followPosixRange returns a site's Settings.Posix after the center's has gone from was to is. The site keeps a range that it has chosen
+// itself. It also stays where it is if one of its groups has a number that the new range reserves.
+func followPosixRange(tx *store.Tx, own, was, is iam.PosixRange) iam.PosixRange {
+	if own != was || own == is || is.Check() != nil {
+		return own
+	}
+	if err := movePosixRange(tx, cmp.Or(is, iam.DefaultPosixRange)); err != nil {
+		return own
+	}
+	return is
+}
+
+// checkNotReservedGID refuses the two numbers of the range that belong to Keystone's own groups.
+func checkNotReservedGID(tx *store.Tx, field string, number uint32) error {
+	const refusal = "is reserved for the group %q: choose another number"
+	switch r := tx.PosixRange(); {
+	case r == iam.DefaultPosixRange: // iam.PosixChoice.Check knows its numbers
+	case number == r.First:
+		return iam.Invalid(field, refusal, iam.PosixSharedGroup)
+	case number == r.Last:
+		return iam.Invalid(field, refusal, iam.HostSudoGroupName)
+	}
+	return nil
+}
+
+// reservedGroupNumber is a row like that of a deleted group. No other group ever gets its number, and it counts as nobody's primary
+// group, which for the sudo group would give sudo.
+func reservedGroupNumber(name string, number uint32) iam.PosixIdentity {
+	return iam.PosixIdentity{Owner: iam.PosixChoice{Name: name, Number: number}.Mark(), IsGroup: true, FormerNumbers: []uint32{number}}
+}
+
+// checkPosixHalf keeps a center and its sites from choosing numbers that the other side assigns.
+func checkPosixHalf(tx *store.Tx, field string, number uint32) error {
+	for _, r := range []iam.PosixRange{iam.DefaultPosixRange, tx.PosixRange()} {
+		switch isOfSites := number >= r.FirstOfSites(); {
+		case number < r.First || number > r.Last:
+		case tx.IsSite() && !isOfSites:
+			return iam.Invalid(field, "must be outside the range %d to %d, because that range is reserved for the center (your main cluster)", r.First, r.FirstOfSites()-1)
+		case tx.SiteCount() > 0 && isOfSites:
+			return iam.Invalid(field, "must be below %d, because the higher numbers are reserved for this cluster's sites", r.FirstOfSites())
+		}
+	}
+	return nil
+}
+
+// putPosix gives a fed user or group the identity that it has at the center. It ignores one that would be a system account here.
+func (f feeding) putPosix(id iam.ID, isGroup bool, fed iam.PosixChoice) {
+	tx, owner := f.tx, posixOwner{id: id, isGroup: isGroup, fed: true}
+	old, usable := owner.row(tx)
+	if !usable || fed.Name == "" || fed.Number == 0 || fed.Check(isGroup) != nil {
+		return
+	}
+	if own := tx.PosixRange(); isGroup && (fed.Number == own.First || fed.Number == own.Last) {
+		return
+	}
+	fed.PrimaryGroup = cmp.Or(fed.PrimaryGroup, iam.PosixSharedGroupNumber)
+	if sameRow(old, withPosixChoice(old, fed)) {
+		return
+	}
+	notePosixNumber(tx, 0) // deletions are followed only once there is a state
+	var displaced []iam.PosixIdentity
+	byName, _ := tx.PosixNameHolder(isGroup, fed.Name)
+	byNumber, _ := tx.PosixNumberHolder(isGroup, fed.Number)
+	if byNumber.Owner == byName.Owner {
+		byNumber.Owner = iam.ID{}
+	}
+	for _, other := range []iam.PosixIdentity{byName, byNumber} {
+		if !other.Owner.IsZero() && other.Owner != id {
+			tx.PutPosix(releasePosix(other, fed))
+			displaced = append(displaced, other)
+		}
+	}
+	if p := putPosix(tx, owner, withPosixChoice(old, fed)); old.Name != "" {
+		recordPosixChange(tx, f.m, owner, old, p)
+	}
+	for _, was := range displaced {
+		f.replacePosix(was)
+	}
+}
+
+// releasePosix returns an identity without the name and the number of a fed one.
+func releasePosix(p iam.PosixIdentity, fed iam.PosixChoice) iam.PosixIdentity {
+	p.FormerNames, p.FormerNumbers = allBut(p.FormerNames, iam.PosixNameDigest(fed.Name)), allBut(p.FormerNumbers, fed.Number)
+	if p.Name == fed.Name {
+		p.Name = ""
+	}
+	if p.Number == fed.Number {
+		p.Number = 0
+	}
+	return p
+}
+
+// replacePosix gives a user or group a new name or number for the one that it had to release.
+func (f feeding) replacePosix(was iam.PosixIdentity) {
+	owner, exists := findPosixOwner(f.tx, was.Owner, was.IsGroup)
+	p, _ := f.tx.PosixRow(was.Owner)
+	if !exists || was.Name == "" || p.Choice() == was.Choice() {
+		return
+	}
+	owner.usualName = iam.PosixNameWith(was.Name, "-local")
+	recordPosixChange(f.tx, f.m, owner, was, putPosix(f.tx, owner, p))
+	kind := iam.FedKindUser
+	if was.IsGroup {
+		kind = iam.FedKindGroup
+	}
+	f.displace(kind, owner.id, owner.fed, "posix", "posix")
+}

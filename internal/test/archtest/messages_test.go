@@ -12,7 +12,7 @@ import (
 // mayReadMessages lists the files that may look at the words of a message, and whose messages those are.
 var mayReadMessages = map[string]string{
 	"api/olderrules.go":       "released nodes, which send no rule",
-	"fsm/wording.go":          "command version 1, whose texts count for the state hash",
+	"fsm/versionold.go":       "command version 1, whose texts count for the state hash",
 	"cmd/keystone/logging.go": "the log, whose messages never change",
 	"web/pages/language.go":   "translations, to check their placeholders",
 	"web/pages/texts.go":      "translations, to fill their placeholders",
@@ -21,8 +21,8 @@ var mayReadMessages = map[string]string{
 	"cluster/mux.go": "crypto/tls",
 	"cmd/keystone/internal/config/configfile.go": "yaml",
 	"httpapi/engine/largeheaders.go":             "fasthttp",
-	"importer/connecterror.go":                   "pgx",
-	"importer/dial.go":                           "PgBouncer",
+	"importer/sourceconnecterror.go":             "pgx",
+	"importer/sourcedial.go":                     "PgBouncer",
 	"importer/mapping.go":                        "yaml",
 	"importer/source.go":                         "pgx",
 	"internal/crypto/certfile/pair.go":           "the decryption of private keys",

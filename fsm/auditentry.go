@@ -1,0 +1,285 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// subject is whom an audit entry is about.
+type subject struct {
+	Event
+	session iam.ID
+	change  string // what was given (+) or taken (-)
+	notes   iam.AuditNotes
+	repeats bool // a successful rotation would add nothing to the audit log
+}
+
+// factorNames are the kinds of factors as the API has them.
+var factorNames = map[iam.FactorKind]string{
+	iam.FactorTOTP: "totp", iam.FactorPasskey: "passkey", iam.FactorRecovery: "recovery_codes", iam.FactorEmail: "email", iam.FactorSMS: "sms",
+}
+
+// subjectOf completes a command's event with details from the state, such as the owner of a session or browser. Call it before applying the
+// command, which may remove the session.
+func subjectOf(tx *store.Tx, m Meta, cmd Command) subject {
+	s := subject{Event: cmd.event()}
+	if m.Version < 3 {
+		return s
+	}
+	switch c := cmd.(type) {
+	case *StartSession:
+		s.session = c.Session.ID
+	case *RedeemCode:
+		s.session = c.Session.ID
+	case *RedeemLegacy:
+		s.session = c.Session.ID
+	case *RotateSession:
+		if row, ok := tx.Session(c.ID); ok {
+			s.Target, s.session = row.UserID.String(), row.ID
+			s.repeats = c.repeatsAuditedRotation(m, row)
+		}
+	case *EndSessions:
+		if row, ok := tx.Session(c.Session); ok && c.means(row) {
+			s.Target, s.session = row.UserID.String(), row.ID
+		}
+	case *ProveBrowser:
+		if b, ok := tx.Browser(c.ID); ok {
+			s.Target = b.UserID.String()
+		}
+	case *AddFactor:
+		s.change = "+" + factorNames[c.Factor.Kind]
+	case *RedeemSetupLink:
+		if c.Passkey != nil {
+			s.change = "+" + factorNames[iam.FactorPasskey]
+		}
+	case *RemoveFactor:
+		if f, ok := tx.Factor(c.User, c.ID); ok {
+			s.change = "-" + factorNames[f.Kind]
+		}
+	case *BlockUser:
+		u, _ := tx.User(c.User)
+		u.Blocked = false
+		if c.Lift && (!u.Active || staysShutOut(tx, m, u)) {
+			s.change = StillShutOut
+		}
+	case *RevokeToken:
+		if !c.User.IsZero() {
+			s.Target = c.User.String()
+		}
+	}
+	return s
+}
+
+// watchFields reads the row that an audit event is about, before its command is applied. The function that it returns names the
+// fields that have changed since, for the reason of the entry. It is nil for other events, for new rows, and before version 5.
+func watchFields(tx *store.Tx, m Meta, e Event) func() string {
+	if m.Version < 5 {
+		return nil
+	}
+	switch e.Type {
+	case "client.updated":
+		return watchRow(func() (iam.Client, bool) { return tx.ClientByClientID(e.Target) }, differingFields(iam.ClientFields))
+	case "user.updated":
+		return watchRow(rowWithID(tx.User, e.Target), differingUserFields)
+	case "group.saved":
+		return watchRow(rowWithID(tx.Group, e.Target), differingFields(iam.GroupFields))
+	case "role.saved":
+		return watchRow(rowWithID(tx.Role, e.Target), differingFields(iam.RoleFields))
+	case "scope.saved":
+		return watchRow(rowWithID(tx.Scope, e.Target), differingFields(iam.ScopeFields))
+	case "provider.saved":
+		return watchRow(rowWithID(tx.Provider, e.Target), differingFields(iam.ProviderFields))
+	case "stream.saved":
+		return watchRow(rowWithID(tx.Stream, e.Target), differingFields(iam.WebhookFields))
+	}
+	return nil
+}
+
+func rowWithID[R any](find func(iam.ID) (R, bool), target string) func() (R, bool) {
+	id, _ := iam.ParseID(target) // no row has the zero id
+	return func() (R, bool) { return find(id) }
+}
+
+func watchRow[R any](read func() (R, bool), differences func(old, next *R) []string) func() string {
+	old, exists := read()
+	if !exists {
+		return nil
+	}
+	return func() string {
+		next, _ := read()
+		return cut(strings.Join(differences(&old, &next), " "), 255)
+	}
+}
+
+// differingFields uses the names of the API. Where the table has a phrase instead, which may be reworded, it uses the Go name.
+func differingFields[R any](fields iam.Fields[R]) func(old, next *R) []string {
+	return func(old, next *R) (names []string) {
+		for i, f := range fields {
+			switch {
+			case len(fields[i:i+1].Differences(old, next)) == 0:
+			case strings.Contains(f.Name, " "):
+				names = append(names, strings.ToLower(f.Go))
+			default:
+				names = append(names, f.Name)
+			}
+		}
+		return slices.Compact(names)
+	}
+}
+
+func differingUserFields(old, next *iam.User) []string {
+	names := old.Differences(next.Profile)
+	for _, f := range []struct {
+		name    string
+		differs bool
+	}{
+		{"username", old.Username != next.Username},
+		{"email", old.Email != next.Email},
+		{"is_verified", old.Verified != next.Verified},
+		{"is_active", old.Active != next.Active},
+		{"is_superuser", old.Superuser != next.Superuser},
+		{"roles", !slices.Equal(old.Roles, next.Roles)},
+		{"groups", !slices.Equal(old.Groups, next.Groups)},
+		{"expires_at", old.ExpiresAt != next.ExpiresAt},
+		{"must_change_password", old.MustChangePassword != next.MustChangePassword},
+		{"external_id", old.ExternalID != next.ExternalID},
+		{"userName", old.DirectoryName != next.DirectoryName},
+		{"owner", old.OwningDirectory != next.OwningDirectory},
+	} {
+		if f.differs {
+			names = append(names, f.name)
+		}
+	}
+	return names
+}
+
+func (c *RecordAudit) needsVersion() uint64 {
+	return withField(slices.ContainsFunc(c.Entries, func(e iam.AuditEntry) bool { return e.Notes != iam.AuditNotes{} }), 4)
+}
+
+func (c *StartBrowser) needsVersion() uint64 {
+	return max(withField(c.Client != "" || changesSync(c.Proofs), 4), withField(usesOneTimeCode(c.Proofs), 5))
+}
+
+func (c *ProveBrowser) needsVersion() uint64 {
+	return max(withField(c.Client != "" || changesSync(c.Proofs), 4), withField(usesOneTimeCode(c.Proofs), 5))
+}
+
+// boundedNotes cuts the texts, so that a full batch of refusals fits into one command.
+func boundedNotes(n iam.AuditNotes) iam.AuditNotes {
+	n.Client, n.Cause = cut(n.Client, 255), iam.Cause(cut(string(n.Cause), 64))
+	n.Detail, n.Requests = cut(n.Detail, iam.MaxAuditDetail), cut(n.Requests, iam.MaxAuditRequests)
+	return n
+}
+
+// notesOf returns the notes for the audit entry of a command that was just applied, from version 4 on.
+func notesOf(tx *store.Tx, m Meta, cmd Command, value any, refusal *iam.Error) iam.AuditNotes {
+	if m.Version < 4 {
+		return iam.AuditNotes{}
+	}
+	switch c := cmd.(type) {
+	case *StartSession:
+		return signInNotes(c.Session.ClientID, refusal)
+	case *RecordSignIn:
+		return signInNotes(c.Client, refusal)
+	case *StartBrowser:
+		return browserNotes(tx, c.Client, value, refusal)
+	case *ProveBrowser:
+		return browserNotes(tx, c.Client, value, refusal)
+	case *RedeemLegacy:
+		return iam.AuditNotes{Client: c.Session.ClientID}
+	case *RedeemCode:
+		n := iam.AuditNotes{Client: c.Session.ClientID, Routine: refusal == nil} // the browser's entry is the sign-in
+		if refusal != nil {
+			n.Cause = codeCause(tx, m, c, value)
+		}
+		return n
+	case *RotateSession:
+		return rotationNotes(tx, m, c, value, refusal)
+	}
+	return iam.AuditNotes{}
+}
+
+// signInNotes explain a sign-in that waits for the second factor. Of any other refusal the node that was asked records a LoginFailed.
+func signInNotes(clientID string, refusal *iam.Error) iam.AuditNotes {
+	n := iam.AuditNotes{Client: clientID}
+	switch {
+	case refusal == nil:
+	case refusal.Code == iam.SecondFactorRequired, refusal.Code == iam.SecondFactorUnset:
+		n.Cause = iam.CauseOf(refusal)
+	default:
+		n.Routine = true
+	}
+	return n
+}
+
+// browserNotes are signInNotes for the pages, where a sign-in may also wait for a new password or the notice.
+func browserNotes(tx *store.Tx, clientID string, value any, refusal *iam.Error) iam.AuditNotes {
+	n := signInNotes(browserClient(tx, clientID, value), refusal)
+	b, _ := value.(iam.Browser)
+	if b.Shared {
+		n.Detail = "On a shared computer."
+	}
+	if b.Steps != 0 {
+		n.Cause = iam.Cause(access.SignInUnfinished)
+	}
+	return n
+}
+
+// browserClient is the application that a sign-in on the pages was for, or "" if the person is signed in and it does not admit them.
+func browserClient(tx *store.Tx, clientID string, value any) string {
+	client, known := tx.ClientByClientID(clientID)
+	if !known {
+		return ""
+	}
+	if b, signedIn := value.(iam.Browser); signedIn {
+		u, _ := tx.User(b.UserID)
+		if access.AdmitToClient(&tx.Reader, u, &client, access.LoginOfBrowser(b).Strength) != access.Admitted {
+			return ""
+		}
+	}
+	return client.ClientID
+}
+
+// codeCause says why a code opened no session.
+func codeCause(tx *store.Tx, m Meta, c *RedeemCode, value any) iam.Cause {
+	if kills(value) {
+		return iam.CauseCodeReplayed
+	}
+	if b, open := tx.Browser(c.Session.Browser); open {
+		entry := access.InBrowser(&tx.Reader, b)
+		entry.Client, entry.Since = access.ClientNamed(&tx.Reader, c.Session.ClientID), c.Issued
+		if decision := admit(tx, m, entry); decision != access.Admitted {
+			return iam.Cause(decision)
+		}
+	}
+	return iam.CauseCodeVoided
+}
+
+func rotationNotes(tx *store.Tx, m Meta, c *RotateSession, value any, refusal *iam.Error) iam.AuditNotes {
+	if rotation, ok := value.(Rotation); ok && !rotation.Killed {
+		return iam.AuditNotes{Client: rotation.Session.ClientID}
+	}
+	if kills(value) {
+		revoked, _ := tx.Revocation(iam.RevokedSession, c.ID.String())
+		return iam.AuditNotes{Client: revoked.Ended.Client, User: revoked.Ended.User, Cause: iam.CauseRefreshReplayed}
+	}
+	s, open := tx.Session(c.ID)
+	if !open || refusal == nil {
+		return iam.AuditNotes{Client: c.ClientID}
+	}
+	n, entry := iam.AuditNotes{Client: s.ClientID, User: s.UserID}, access.InSession(&tx.Reader, s)
+	switch decision := admit(tx, m, entry); {
+	case decision != access.Admitted:
+		n.Cause = iam.Cause(decision)
+	case s.ExpiresAt <= m.At:
+		n.Cause = iam.CauseSessionTimedOut
+	case !c.presentedBy(entry.Client):
+		n.Cause = iam.CauseOtherClient
+	}
+	return n
+}

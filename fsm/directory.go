@@ -1,0 +1,329 @@
+package fsm
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// FollowDirectory records what an LDAP directory has said about a person whose account it owns. Invariant: an answer never replaces a
+// later one; somebody who has left is admitted nowhere until the directory has them again; leaving and a new password sign the person
+// out everywhere. It has no value.
+type FollowDirectory struct {
+	Link iam.Link `cbor:"1,keyasint"` // by which the directory was asked
+	// AskedAfter is a log index that was applied before the directory was asked.
+	AskedAfter uint64               `cbor:"2,keyasint"`
+	Left       bool                 `cbor:"3,keyasint,omitempty"` // it does not admit the person
+	Stamp      iam.PasswordStamp    `cbor:"4,keyasint,omitzero"`
+	Checksum   iam.PasswordChecksum `cbor:"5,keyasint,omitzero"` // only beside a Stamp that is not exact
+	// Missing says that Left is only inferred, because the entry can't be found or read. The person is then suspended.
+	Missing bool `cbor:"1180,keyasint,omitempty" since:"7"`
+}
+
+// Kind implements Command.
+func (*FollowDirectory) Kind() Kind { return kindFollowDirectory }
+
+// Revokes implements Command.
+func (*FollowDirectory) Revokes() bool { return true }
+
+// event is zero because apply writes entries for what changes.
+func (*FollowDirectory) event() Event { return Event{} }
+
+// Validate implements Command.
+func (c *FollowDirectory) Validate() error {
+	if c.Missing && !c.Left {
+		return iam.Errorf(iam.InternalError, "A directory can't admit a person whose entry is missing.")
+	}
+	return (&NoteDirectoryAnswer{Link: c.Link, Stamp: c.Stamp}).Validate()
+}
+
+// Effects tells whether the command would change anything, so that the periodic check seldom writes, and whether it would find a new
+// password.
+func (c *FollowDirectory) Effects(r *store.Reader) (changes, newPassword bool) {
+	u, _ := r.User(c.Link.User)
+	link := access.OwnerOf(r, u).Link
+	if link.Provider != c.Link.Provider || link.Subject != c.Link.Subject || link.Answered > c.AskedAfter {
+		return false, false
+	}
+	news, newPassword := c.comparePassword(link)
+	return news || c.Left != u.LeftDirectory || c.suspends(u, r.Now()) != u.SuspendedBy(iam.DoubtOfDirectory), newPassword
+}
+
+// suspends tells whether the person is suspended after this answer. Doubt never replaces a certain departure, and becomes one in time.
+func (c *FollowDirectory) suspends(u iam.User, now iam.Time) bool {
+	inDoubt := u.SuspendedBy(iam.DoubtOfDirectory) && !u.Suspension.OverdueAt(now)
+	return c.Missing && (inDoubt || !u.LeftDirectory)
+}
+
+// comparePassword tells whether the stamp and the checksum replace those of the link, and whether they show a new password. A stamp that
+// is not exact shows nothing alone, or a new phone number would end all of a person's device passwords.
+func (c *FollowDirectory) comparePassword(link iam.Link) (news, newPassword bool) {
+	switch {
+	case c.Left:
+		return false, false
+	case link.Answered == 0:
+		return true, false
+	case c.Stamp.Exact:
+		news = c.Stamp != link.Stamp
+		return news, news && showsNewPassword(link.Stamp, c.Stamp)
+	case c.Checksum.Value == 0, c.Checksum == link.Checksum:
+		return false, false
+	case link.Checksum.Value == 0, c.Checksum.OfEntry != link.Checksum.OfEntry, c.Checksum.Generation != link.Checksum.Generation:
+		return true, false
+	}
+	// An unchanged entry may accept several passwords, such as one that ends with a one-time code.
+	news = c.Checksum.OfEntry || c.Stamp != link.Stamp || c.Stamp.Value == ""
+	return news, news
+}
+
+// showsNewPassword judges an exact stamp that differs from the known one. An entry gets its first exact stamp with a new password, but
+// also when the search account is allowed to read an old stamp, so that one counts only if it is not older than the entry was.
+func showsNewPassword(known, exact iam.PasswordStamp) bool {
+	second := func(s iam.PasswordStamp) string { return s.Value[:min(len(s.Value), len("YYYYMMDDhhmmss"))] }
+	return known.Exact || second(exact) >= second(known)
+}
+
+func (c *FollowDirectory) apply(tx *store.Tx, m Meta) (any, error) {
+	changes, newPassword := c.Effects(&tx.Reader)
+	if !changes {
+		return nil, nil
+	}
+	u, _ := tx.User(c.Link.User)
+	owner := ownerOf(tx, m, u)
+	if news, _ := c.comparePassword(owner.Link); news {
+		owner.Link.Stamp, owner.Link.Checksum = c.Stamp, c.Checksum
+	}
+	owner.Link.Answered = m.Index
+	tx.PutLink(owner.Link)
+	if c.Left {
+		m = m.because(iam.CauseLeftDirectory)
+	}
+	suspends := c.suspends(u, tx.TrustedTime())
+	if c.Left != u.LeftDirectory || suspends != u.SuspendedBy(iam.DoubtOfDirectory) {
+		if suspends {
+			suspend(tx, m, &u, iam.DoubtOfDirectory)
+		} else {
+			liftSuspension(tx, m, &u, iam.DoubtOfDirectory)
+		}
+		if !c.Left {
+			endLockout(tx, m, &u)
+			granted(tx, m, "user.returned_to_directory", u.ID.String(), []string{owner.Directory})
+		} else if !u.LeftDirectory {
+			granted(tx, m, "user.left_directory", u.ID.String(), []string{owner.Directory})
+		}
+		u.LeftDirectory, u.OwningDirectory, u.UpdatedAt, u.Version = c.Left, owner.Directory, m.At, m.Index
+		tx.PutUser(u)
+	}
+	if newPassword {
+		setPasswordLost(tx, m, u.ID, false)
+		granted(tx, m, "password.changed_in_directory", u.ID.String(), []string{owner.Directory})
+	}
+	if (c.Left && !suspends) || newPassword {
+		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
+		endSessionsOf(tx, m, u.ID)
+	}
+	return nil, nil
+}
+
+// NoteDirectoryFaults stores what the last check of a directory has found, so that every node can ring the alarm. Invariant: it changes
+// nobody's access, and not the provider's version. It has no value.
+type NoteDirectoryFaults struct {
+	Provider iam.ID              `cbor:"1,keyasint"`
+	Faults   iam.DirectoryFaults `cbor:"2,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*NoteDirectoryFaults) Kind() Kind { return kindNoteDirectoryFaults }
+
+// Revokes implements Command.
+func (*NoteDirectoryFaults) Revokes() bool { return false }
+
+func (*NoteDirectoryFaults) event() Event { return Event{} }
+
+// Validate implements Command.
+func (*NoteDirectoryFaults) Validate() error { return nil }
+
+func (c *NoteDirectoryFaults) apply(tx *store.Tx, _ Meta) (any, error) {
+	p, exists := tx.Provider(c.Provider)
+	if !exists {
+		return nil, noProvider()
+	}
+	p.Faults = c.Faults
+	tx.PutProvider(p)
+	return nil, nil
+}
+
+// SetLeaverBrake applies, confirms or releases the brake of a directory. Invariant: only the numbers that the brake shows can be
+// confirmed, and counting the same people again does not undo that. It has no value. Only release 0.6.0 proposes it.
+type SetLeaverBrake struct {
+	Provider iam.ID          `cbor:"1,keyasint"`
+	Brake    iam.LeaverBrake `cbor:"2,keyasint,omitzero"`
+}
+
+// Kind implements Command.
+func (*SetLeaverBrake) Kind() Kind { return kindSetLeaverBrake }
+
+// Revokes implements Command. FollowDirectory suspends the people.
+func (*SetLeaverBrake) Revokes() bool { return false }
+
+// event is zero because apply writes an entry with the numbers.
+func (*SetLeaverBrake) event() Event { return Event{} }
+
+// Validate implements Command.
+func (c *SetLeaverBrake) Validate() error {
+	if c.Brake.Missing < 0 || c.Brake.Missing > c.Brake.People {
+		return iam.Errorf(iam.InternalError, "The number of missing people must be between 0 and the number of all people.")
+	}
+	return nil
+}
+
+func (c *SetLeaverBrake) apply(tx *store.Tx, m Meta) (any, error) {
+	p, exists := tx.Provider(c.Provider)
+	event := "provider.leavers_held"
+	switch {
+	case !exists:
+		return nil, noProvider()
+	case c.Brake.Confirmed && p.Brake.Missing == 0:
+		return nil, iam.Errorf(iam.Conflict, "There is nothing to confirm, because no unusual number of people is missing from this provider.")
+	case c.Brake.Confirmed && c.Brake.Missing != p.Brake.Missing:
+		return nil, iam.Errorf(iam.Conflict, "The number of missing people has just changed. Look at the provider again.")
+	case c.Brake.Confirmed:
+		event = "provider.leavers_confirmed"
+	case c.Brake.Missing == p.Brake.Missing:
+		return nil, nil
+	case c.Brake.Missing == 0:
+		event = "provider.leavers_settled"
+	}
+	p.Brake = c.Brake
+	tx.PutProvider(p)
+	granted(tx, m, event, p.ID.String(), []string{"missing=" + strconv.Itoa(c.Brake.Missing)})
+	return nil, nil
+}
+
+// NoteSubgroups stores iam.Link.Subgroups. Invariant: it changes nothing else, and ignores a link that is gone or replaced. It has no
+// value.
+type NoteSubgroups struct {
+	Link iam.Link `cbor:"1,keyasint"`
+}
+
+// Kind implements Command.
+func (*NoteSubgroups) Kind() Kind { return kindNoteSubgroups }
+
+// Revokes implements Command.
+func (*NoteSubgroups) Revokes() bool { return false }
+
+func (*NoteSubgroups) event() Event { return Event{} }
+
+// Validate implements Command.
+func (c *NoteSubgroups) Validate() error {
+	if len(c.Link.Subgroups) > iam.MaxSubgroupsSize {
+		return iam.Errorf(iam.InternalError, "The names of a person's subgroups must not be longer than %d bytes together.", iam.MaxSubgroupsSize)
+	}
+	return nil
+}
+
+func (c *NoteSubgroups) apply(tx *store.Tx, _ Meta) (any, error) {
+	link, exists := tx.Link(c.Link.User, c.Link.Provider)
+	if exists && link.Subject == c.Link.Subject {
+		link.Subgroups = c.Link.Subgroups
+		tx.PutLink(link)
+	}
+	return nil, nil
+}
+
+// NewOwner hands an account to an LDAP directory, or to Keystone.
+type NewOwner struct {
+	Link *iam.Link `cbor:"1,keyasint,omitempty"` // to the person's entry; nil for Keystone
+}
+
+// ownerOf returns the owner of an account. Commands before version 4 treat all accounts as Keystone's.
+func ownerOf(tx *store.Tx, m Meta, u iam.User) access.AccountOwner {
+	if m.Version < 4 {
+		return access.AccountOwner{}
+	}
+	return access.OwnerOf(&tx.Reader, u)
+}
+
+// transferAccount changes the owner in u, which the caller writes. No password, SSH key or session passes from one owner to the next.
+func transferAccount(tx *store.Tx, m Meta, u *iam.User, to NewOwner) error {
+	was, next := ownerOf(tx, m, *u), access.AccountOwner{}
+	if l := to.Link; l != nil {
+		p, _ := tx.Provider(l.Provider)
+		if p.Kind != iam.ProviderLDAP || p.Disabled || l.User != u.ID || l.Check() != nil {
+			return noProvider()
+		}
+		if other, taken := tx.LinkBySubject(p.ID, l.Subject); taken && other.User != u.ID {
+			return iam.Errorf(iam.Conflict, "This directory user is already linked to another Keystone account.")
+		}
+		next.Directory = p.Name
+	}
+	dropFrom := func(provider iam.ID) {
+		if m.Version >= access.MembershipTermsSince {
+			*u = access.WithoutMembershipsFrom(&tx.Reader, *u, provider)
+		}
+	}
+	for _, l := range tx.LinksOf(u.ID) {
+		if p, _ := tx.Provider(l.Provider); p.Kind == iam.ProviderLDAP {
+			dropFrom(p.ID)
+			deleteLink(tx, m, l.User, l.Provider)
+		}
+	}
+	if to.Link != nil {
+		dropFrom(to.Link.Provider) // what an earlier link left behind
+		dropMembershipsFrom(tx, m, u.ID, to.Link.Provider)
+		putLink(tx, m, *to.Link)
+	}
+	u.OwningDirectory, u.PasswordHash, u.PasswordChangedAt = next.Directory, iam.UnusableHash, m.At
+	u.MustChangePassword, u.LeftDirectory = false, false
+	u.PasswordLost = u.PasswordLost && to.Link != nil // another entry may have the same password
+	liftSuspension(tx, m, u, iam.DoubtOfDirectory)
+	endCredentials(tx, m, u.ID, access.OwnerChanged)
+	endSessionsOf(tx, m, u.ID)
+	revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
+	granted(tx, m, "user.owner_changed", u.ID.String(), []string{"+" + next.String(), "-" + was.String()})
+	return nil
+}
+
+// withdrawOwner signs a user out whose own directory is being disabled or deleted, however they signed in. An account of an earlier
+// release gets its owner recorded, because the link may be about to go.
+func withdrawOwner(tx *store.Tx, m Meta, user, provider iam.ID) {
+	u, _ := tx.User(user)
+	owner := ownerOf(tx, m, u)
+	if owner.Provider.ID != provider {
+		return
+	}
+	endSessionsOf(tx, m, u.ID)
+	noteSignOut(tx, m, u.ID)
+	if u.OwningDirectory != owner.Directory {
+		u.OwningDirectory = owner.Directory
+		tx.PutUser(u)
+	}
+}
+
+// removeConnectedAccounts removes the links of a user, except the one to the owner of the account.
+func removeConnectedAccounts(tx *store.Tx, m Meta, u iam.User) {
+	owner := ownerOf(tx, m, u)
+	for _, l := range tx.LinksOf(u.ID) {
+		if l.Provider != owner.Provider.ID {
+			deleteLink(tx, m, l.User, l.Provider)
+		}
+	}
+}
+
+// removeAddedLinks removes every link that a thief could have added. An account that has no password anywhere keeps those with which
+// it was created or imported.
+func removeAddedLinks(tx *store.Tx, m Meta, u iam.User) {
+	if !iam.Unusable(u.PasswordHash) || ownerOf(tx, m, u).IsDirectory() {
+		removeConnectedAccounts(tx, m, u)
+		return
+	}
+	imported, _ := tx.Imported(iam.ImportUser, u.ID)
+	for _, l := range tx.LinksOf(u.ID) {
+		if m.Version >= 4 && l.LinkedAt != u.CreatedAt && !slices.Contains(imported.Links, linkID(l)) {
+			deleteLink(tx, m, l.User, l.Provider)
+		}
+	}
+}

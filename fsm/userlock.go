@@ -1,0 +1,219 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// LockUser keeps a user from logging in until a time, after too many failures; a time that has
+// passed unlocks. Sessions go on: whoever guesses passwords must not be able to end them. Only an administrator's lock,
+// iam.LockedByAdministrator, ends them. No other lock replaces it, and one administrator remains.
+type LockUser struct {
+	ID    iam.ID   `cbor:"1,keyasint"`
+	Until iam.Time `cbor:"2,keyasint"`
+	// IfVersion is as in UpdateUser. Locks are proposed in the background, and must not undo an unlock or a reset that overtook them.
+	IfVersion uint64 `cbor:"3,keyasint,omitempty"`
+}
+
+func (c *LockUser) needsVersion() uint64 {
+	return max(withField(c.IfVersion != 0, 4), withField(iam.LockHasNoEnd(c.Until), 5))
+}
+
+// Kind implements Command.
+func (*LockUser) Kind() Kind { return kindLockUser }
+
+// Revokes implements Command.
+func (c *LockUser) Revokes() bool { return c.Until == iam.LockedByAdministrator }
+
+func (c *LockUser) event() Event {
+	switch c.Until {
+	case 0:
+		return Event{"user.unlocked", c.ID.String()}
+	case iam.LockedByAdministrator:
+		return Event{"user.locked_by_administrator", c.ID.String()}
+	}
+	return Event{"user.locked", c.ID.String()}
+}
+
+// Validate implements Command.
+func (c *LockUser) Validate() error { return nil }
+
+func (c *LockUser) apply(tx *store.Tx, m Meta) (any, error) {
+	u, ok := tx.User(c.ID)
+	if !ok {
+		return nil, noUser()
+	}
+	if err := unchanged(c.IfVersion, u.Version); err != nil {
+		return nil, err
+	}
+	switch {
+	case c.Until == iam.LockedByAdministrator:
+		if err := keepAnAdmin(tx, u, iam.User{}); err != nil {
+			return nil, err
+		}
+		takeOverLock(tx, u.ID)
+		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
+		endSessionsOf(tx, m.because(iam.CauseUserLocked), u.ID)
+		u.Version = m.Index
+	case m.Version >= 5 && c.Until != 0 && iam.LockHasNoEnd(u.LockedUntil):
+		return nil, nil
+	case m.Version >= 4 && c.Until == 0:
+		u.Version = m.Index
+	}
+	u.LockedUntil, u.UpdatedAt = c.Until, m.At
+	tx.PutUser(u)
+	return nil, nil
+}
+
+// LockDownUser disables a compromised account, ends its sessions, and voids everything that was issued or emailed to it. Credentials that it
+// created for others end too, and repeating the command continues that work; see endMadeCredentials. Even the last administrator can be
+// locked down, because the operator can create another. Its value is the number of sessions that ended.
+type LockDownUser struct {
+	ID iam.ID `cbor:"1,keyasint"`
+}
+
+// Kind implements Command.
+func (*LockDownUser) Kind() Kind { return kindLockDownUser }
+
+// Revokes implements Command.
+func (*LockDownUser) Revokes() bool { return true }
+
+func (c *LockDownUser) event() Event { return Event{"user.locked_down", c.ID.String()} }
+
+// Validate implements Command.
+func (c *LockDownUser) Validate() error { return nil }
+
+func (c *LockDownUser) apply(tx *store.Tx, m Meta) (any, error) {
+	old, ok := tx.User(c.ID)
+	if !ok {
+		return nil, noUser()
+	}
+	begun := tx.Changed()
+	endCredentials(tx, m, old.ID, access.LockedDown)
+	if old.Fed { // only the center disables it
+		ended := blockUser(tx, m, old, iam.Block{Reason: "locked down"})
+		endMadeCredentials(tx, m, old.ID, begun)
+		return ended, nil
+	}
+	u := old
+	u.Active, u.UpdatedAt, u.Version = false, m.At, m.Index
+	u.Hold = nextHold(m, old.Hold, iam.HoldLockedDown, false)
+	if m.Version < 2 {
+		if err := keepAnAdmin(tx, old, u); err != nil {
+			return nil, err
+		}
+	}
+	revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
+	dropTickets(tx, u.ID)
+	takeOverHold(tx, iam.ImportUser, u.ID)
+	tx.PutUser(u)
+	ended := endSessionsOf(tx, m, u.ID)
+	endMadeCredentials(tx, m, u.ID, begun)
+	return ended, nil
+}
+
+// LockDownClient disables a compromised client, and revokes all tokens and sessions issued to it or through it. Credentials that it created
+// for others end as in LockDownUser, and no client can reuse its secrets. Its value is the number of sessions that ended.
+type LockDownClient struct {
+	ID iam.ID `cbor:"1,keyasint"`
+}
+
+// Kind implements Command.
+func (*LockDownClient) Kind() Kind { return kindLockDownClient }
+
+// Revokes implements Command.
+func (*LockDownClient) Revokes() bool { return true }
+
+func (c *LockDownClient) event() Event { return Event{"client.locked_down", c.ID.String()} }
+
+// Validate implements Command.
+func (c *LockDownClient) Validate() error { return nil }
+
+func (c *LockDownClient) apply(tx *store.Tx, m Meta) (any, error) {
+	n, ok := tx.Client(c.ID)
+	if !ok {
+		return nil, noClient()
+	}
+	begun := tx.Changed()
+	noteLeakedSecrets(tx, m, n)
+	voidClientKeys(tx, m, &n)
+	// Only the center disables a fed client. One that works without a secret of the site gets a lock, which no feed lifts.
+	needsLock := n.Fed && m.Version >= iam.SiteCredentialsSince && (!n.UsesSiteSecret() || n.HasProxyCallback())
+	switch {
+	case needsLock:
+		n = n.WithSiteLock(true)
+	case !n.UsesSiteSecret():
+		n.Active, n.Hold = false, nextHold(m, n.Hold, iam.HoldLockedDown, false)
+	}
+	if n.UsesSiteSecret() {
+		n.SecretDigest, n.SecretHash, n.PreviousDigest, n.PreviousHash, n.PreviousUntil = iam.NoSecret, "", nil, "", 0
+	}
+	n.UpdatedAt, n.Version = m.At, m.Index
+	n.Generation, n.SessionsFrom = m.Index, m.Index
+	revokeIssued(tx, m, iam.RevokedClient, n.ClientID)
+	endCredentials(tx, m, n.ID, access.ClientRevoked)
+	takeOverHold(tx, iam.ImportClient, n.ID)
+	tx.PutClient(n)
+	ended := endSessionsOfClient(tx, m, n.ClientID)
+	endMadeCredentials(tx, m, n.ID, begun)
+	return ended, nil
+}
+
+// nextHold is the hold of a user or client after a change. Enabling lifts it, and nothing else weakens it.
+func nextHold(m Meta, old, asked iam.Hold, active bool) iam.Hold {
+	switch {
+	case m.Version < 4 || active:
+		return ""
+	case old == iam.HoldLockedDown:
+		return old
+	}
+	return cmp.Or(asked, old)
+}
+
+// holdOfUpdatedClient is nextHold for UpdateClient, by which only administrators disable.
+func holdOfUpdatedClient(m Meta, old, n iam.Client) iam.Hold {
+	if old.Active {
+		return nextHold(m, old.Hold, iam.HoldDisabled, n.Active)
+	}
+	return nextHold(m, old.Hold, "", n.Active)
+}
+
+// lockedDownHere is why an import does not delete a user or client.
+func lockedDownHere(kind iam.ImportKind) string {
+	return keptHere(kind) + "An administrator has blocked the " + kind.String() + " with \"lock-down\", so only an administrator can delete it"
+}
+
+// keepHold returns the hold of an imported user or client, and whether it is active.
+func (b *importing) keepHold(here, theirs iam.Hold, active bool) (iam.Hold, bool) {
+	if b.m.Version >= 4 && active && !here.SourceMayEnable() {
+		b.note("is_active", "this user or client stays disabled, because an administrator has disabled it in Keystone")
+		active = false
+	}
+	return nextHold(b.m, here, theirs, active), active
+}
+
+// disableRefusedUser disables a user whom the source has disabled, although the rest of the row is refused.
+func (b *importing) disableRefusedUser(row ImportedUser) {
+	if b.m.Version < 4 || row.User.Active {
+		return
+	}
+	rec, known := b.tx.Imported(iam.ImportUser, row.User.ID)
+	old, _ := b.tx.User(row.User.ID)
+	theirs := markAt(partsOfUser(row).marks, userActive)
+	if !known || rec.Source != b.batch.Source || !old.Active || theirs == markAt(rec.Marks, userActive) {
+		return
+	}
+	u := old
+	u.Active = false
+	if old.Superuser && !b.batch.Superusers || keepAnAdmin(b.tx, old, u) != nil {
+		return
+	}
+	b.putUser(old, u, true)
+	rec.Marks = slices.Clone(rec.Marks)
+	copy(rec.Marks[min(len(rec.Marks), userActive*markBytes):], theirs[:]) // so that the source can enable the user again
+	b.remember(rec)
+}
