@@ -264,7 +264,7 @@ func (k *marking) markClient(id iam.ID) {
 	})
 }
 
-// This file writes iam.FactorMarks.Guarded, apart from what markHoldings passes on from a role or group to those who leave it.
+// The functions below write iam.FactorMarks.Guarded, apart from what markHoldings passes on from a role or group to those who leave it.
 // Only log entries of command version 7 have that effect.
 
 // ruleSetupCodesIgnoreHistory: whether a person needs a setup code depends on their present access, so former access is not marked.

@@ -9,7 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// A session remembers the credentials that opened it, and ends with each of them. Every command that removes one goes through this file.
+// A session remembers the credentials that opened it, and ends with each of them. Every command that removes one calls one of the functions below.
 
 // credentialsOf returns what a login relies on: the proofs, and what was proven before.
 func credentialsOf(tx *store.Tx, m Meta, u iam.User, proofs []Proof, before assurance) []iam.Credential {

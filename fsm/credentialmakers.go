@@ -256,7 +256,7 @@ func noteLeakedSecrets(tx *store.Tx, m Meta, c iam.Client) {
 	}
 }
 
-// A link or code works only while its creator has the permission to create it. This file revokes it when the creator loses a required role
+// A link or code works only while its creator has the permission to create it. The code below revokes it when the creator loses a required role
 // or group, so that it stays invalid if the creator regains the permission.
 
 // ticketKinds are the credentials that somebody passes on to a person, with the audit entry for their end.

@@ -153,7 +153,7 @@ func isSignedIn(tx *store.Tx, m Meta, user, browser iam.ID) bool {
 	return b.UserID == user && b.ExpiresAt > m.At
 }
 
-// The rest of this file is the rule of command version 3.
+// The next three functions are the rule of command version 3.
 
 // proveMailbox marks the address as verified. A stranger may have registered with it, so linked identities and factors are removed: a
 // passkey would survive the new password. Factors stay if administrators rely on them, because the mailbox must not replace a factor.

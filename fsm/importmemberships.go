@@ -115,7 +115,7 @@ func (b *importing) followChangedTerms(u *iam.User, row ImportedUser, was, is ia
 	*u = u.WithTerms(is)
 }
 
-// This file lets imported users open their own profile; see Settings.ImportDefaultRole.
+// The code below lets imported users open their own profile; see Settings.ImportDefaultRole.
 
 // givenRoles is zero if imports give no role.
 type givenRoles struct {

@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// This file keeps a refused row from hiding that its source has taken access away; see ruleRefusedRowsRestrict.
+// A refused row must not hide that its source has taken access away; see ruleRefusedRowsRestrict.
 
 // The places in userDetails and clientDetails of the details that can be in conflict with other rows, or give access.
 const (

@@ -60,7 +60,7 @@ var strayWordings = map[string]map[string]string{
 }
 
 // TestRecordedLogs fails if a command of a released version has another outcome today. Never record again to make it pass:
-// make the new rule depend on Meta.Version. If you have reworded a refusal or an import note, see wording.go.
+// make the new rule depend on Meta.Version. If you have reworded a refusal or an import note, see versionold.go.
 func TestRecordedLogs(t *testing.T) {
 	need.FullRun(t, "replays the logs of every release")
 	files, err := filepath.Glob("testdata/releases/*.gob.gz")

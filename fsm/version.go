@@ -13,7 +13,7 @@ import (
 const version = 8
 
 // newer is a command that may need a later version than its kind does, because of a new value in an old field.
-// A new field needs only a tag: see fieldversions.go.
+// A new field needs only a tag: see versionOfFields.
 type newer interface{ needsVersion() uint64 }
 
 // withField returns the version that an optional field requires: since if it is set, and 1 otherwise.

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// This file finds the tables that are linked to the users. What their columns mean is in facts.go and grants.go.
+// This file finds the tables that are linked to the users. What their columns mean is in guessfacts.go and guessgrants.go.
 
 // related is a table, and the way from a user to its rows.
 type related struct {

@@ -7,7 +7,7 @@ import (
 )
 
 // Names only sort the linked tables and suggest answers. A table whose name is in none of these patterns is still examined and listed.
-// The patterns are frozen, as the words in accesswords.go are.
+// The patterns are frozen, as the words in guessaccesswords.go are.
 var (
 	// authorName is a column that says who did something, and not whom the row is about.
 	authorName = lazyregexp.New(`\b(by|create|created|creator|write|author|owner|updated?|updater|modified|modifier|editor|inviter|grantor|approver|` +

@@ -178,7 +178,7 @@ func listed(names []string, most int) string {
 	return strings.Join(quoted, ", ")
 }
 
-// synonyms is frozen, as the words in accesswords.go are. It has the names that other systems use for what the documented schema has.
+// synonyms is frozen, as the words in guessaccesswords.go are. It has the names that other systems use for what the documented schema has.
 var synonyms = map[string][]string{
 	"users":               {"accounts", "user", "people", "members", "authuser", "aspnetusers", "userentity", "appusers", "appuser", "customers"},
 	"scopes":              {"scope", "permissions"},

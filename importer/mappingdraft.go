@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// draft is a new mapping. It is planned with all guesses, as a mapping without a version is, and then written out: see draftsql.go.
+// draft is a new mapping. It is planned with all guesses, as a mapping without a version is, and then written out: see mappingdraftsql.go.
 type draft struct {
 	mapping Mapping
 	guessed Mapping // from which it was planned
