@@ -16,7 +16,7 @@ PACKAGES ?= $(shell echo $$(($(PROCESSORS) + 1)))
 # How many people `make bench-import` moves.
 MIGRATION_USERS ?= 1000000
 # The release that `make bench-release` compares with, and that `make check-machine` upgrades from.
-BASELINE ?= 0.6.0
+BASELINE ?= 0.7.0
 
 # What is shipped is static; only the race detector wants cgo.
 export CGO_ENABLED := 0
