@@ -65,7 +65,7 @@ const (
 )
 
 // Credentials returns the table of all kinds of credentials. Lock-downs, the record of makers, the lists of the API and the report of a
-// restore loop over it. CONTRIBUTING.md has the checklist for a new kind.
+// restore loop over it. README.md has the checklist for a new kind.
 func Credentials() []CredentialKind { return credentialKinds }
 
 var credentialKinds = []CredentialKind{
