@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
-	"log/slog"
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
@@ -17,14 +15,11 @@ const (
 	restCheck = 2 * time.Second
 	// realRest is how long it must be at rest before it gives memory back. Taking that memory again costs a page fault for each page.
 	realRest = 20 * time.Second
-	// pageCheck is how often it looks how much of its files it has in memory, and whether its heap has grown.
-	pageCheck = 100 * time.Millisecond
+	// growthCheck is how often it looks whether its heap has grown.
+	growthCheck = 100 * time.Millisecond
 	// restful is how much memory a process at rest may ask for between two looks. Raft and gossip ask for a
 	// third of that, one login asks for 64 MiB.
 	restful = 8 << 20
-	// maxMapped is how much of mapped files may be in memory during an import. Whoever imports a million people would
-	// else see the whole state there. Other work reads the same pages again and again, and keeps them until a real rest.
-	maxMapped = 64 << 20
 	// searching is how long after the last search for a user the names of all users stay in memory.
 	searching = 10 * time.Minute
 	// spareHeap is how much garbage there may be before it is collected, at least. With as much again as is in use, which is
@@ -78,9 +73,8 @@ func (r *rest) due(asked, live uint64) bool {
 	return true
 }
 
-// giveBack runs until ctx ends. The files of a node count too: after a crash bbolt walks over the whole file when it
-// is opened, and a page that was looked at once stays with the process.
-func giveBack(ctx context.Context, n *node.Node, log *slog.Logger) {
+// giveBack paces the garbage collector and returns spare heap, until ctx ends. The kernel reclaims the pages of mapped files itself.
+func giveBack(ctx context.Context, n *node.Node) {
 	var r rest
 	percent, pacedFor := 100, uint64(0)
 	setPace := func(live uint64) {
@@ -95,9 +89,9 @@ func giveBack(ctx context.Context, n *node.Node, log *slog.Logger) {
 		}
 	}
 	figures := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}}
-	rests, pages := time.NewTicker(restCheck), time.NewTicker(pageCheck)
+	rests, growth := time.NewTicker(restCheck), time.NewTicker(growthCheck)
 	defer rests.Stop()
-	defer pages.Stop()
+	defer growth.Stop()
 	for {
 		select {
 		case <-rests.C:
@@ -105,23 +99,16 @@ func giveBack(ctx context.Context, n *node.Node, log *slog.Logger) {
 			live := figures[1].Value.Uint64()
 			due := r.due(figures[0].Value.Uint64(), live)
 			setPace(live)
-			if dropped := n.Store().DropUserIndex(searching); !due && !dropped {
-				continue
+			if dropped := n.Store().DropUserIndex(searching); due || dropped {
+				debug.FreeOSMemory()
 			}
-			debug.FreeOSMemory()
-		case <-pages.C:
+		case <-growth.C:
 			// A heap can grow tenfold between two looks, and would reach five times that at the pace of a small one.
 			if metrics.Read(figures); r.wake(figures[0].Value.Uint64()) || figures[1].Value.Uint64() > pacedFor+pacedFor/4 {
 				setPace(figures[1].Value.Uint64())
 			}
-			if !n.Store().Importing() || mapped() <= maxMapped {
-				continue
-			}
 		case <-ctx.Done():
 			return
-		}
-		if err := errors.Join(n.Store().Mapped(unmap), n.Cluster().MappedLog(unmap)); err != nil {
-			log.Debug("cannot release cached file pages", "error", err)
 		}
 	}
 }

@@ -174,7 +174,7 @@ func superviseNode(ctx context.Context, n *node.Node, c config.Config, hosts mac
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	log, moved := c.Node.Logger, hosts.Outdated(ctx, c)
-	go giveBack(ctx, n, log)
+	go giveBack(ctx, n)
 	go machine.NotifyStarted(ctx, n, log)
 	for {
 		select {

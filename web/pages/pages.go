@@ -1,8 +1,7 @@
 // Package pages makes the HTML of the pages that people see: sign-in, consent, registration, their account, errors.
 //
 // A page is a struct such as SignIn. Write turns it into a complete document. The package knows neither HTTP nor the
-// rules behind a page: its caller says what to show and where forms go. What must not go in: requests, cookies, and
-// anything that imports html/template, which adds 6 MB to the program.
+// rules behind a page: its caller says what to show and where forms go. What must not go in: requests and cookies.
 //
 // The ids of elements and the names of inputs are a public interface. Password managers, conformance suites and the
 // tests of other people rely on them, so they never change. TestIDs lists them.

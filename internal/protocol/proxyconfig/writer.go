@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// writer builds a file from blocks of text with {{placeholders}}. Each block begins with a line break. It stands in for
-// text/template, which would make the linker keep every method of the program.
+// writer builds a file from blocks of text with {{placeholders}}. Each block begins with a line break.
 type writer struct {
 	*plan
 	text   strings.Builder

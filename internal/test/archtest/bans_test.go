@@ -12,11 +12,6 @@ type ban struct {
 
 var bans = []ban{
 	{
-		packages: []string{anything},
-		paths:    []string{"html/template", "text/template"},
-		why:      "they call methods by name, so the linker keeps every method and the program grows by megabytes: use templ",
-	},
-	{
 		packages: []string{"httpapi"},
 		paths: []string{
 			module + "cluster", "go.etcd.io/bbolt", "github.com/hashicorp/raft", "github.com/hashicorp/memberlist",

@@ -20,12 +20,7 @@ import (
 // endedLogEvents lists the messages of the newest release whose events no longer exist, each with a comment that says why.
 // A reworded message does not belong here.
 var endedLogEvents = []string{
-	"cannot free the memory that the program needed only during startup",
-	// Missing people are always suspended.
-	"unusually many people are missing from an LDAP directory, so none of them was suspended. Run keystone doctor",
-	// Clients are no longer suspended.
-	"cannot turn off token caching for a slow client. Each revocation waits until this client has updated its cache, so check why the client is slow",
-	"temporarily turning off token caching for a client. Keystone waits for the client to drop each revoked token from its cache, and this client was repeatedly too slow",
+	"cannot release cached file pages", // the kernel reclaims them
 }
 
 var logMethod = regexp.MustCompile(`^(Debug|Info|Warn|Error)(Context)?$`)
