@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/importer"
@@ -50,6 +51,7 @@ func TestCertificateErrorsAreNamed(t *testing.T) {
 	for _, c := range [][4]string{
 		{"127.0.0.1", port, "verify-full", "unknown authority"},
 		{"127.0.0.1", port, "verify-ca", "unknown authority"},
+		{"localhost", port, "verify-ca", "for another host name"},
 		{"localhost", port, "verify-full&sslrootcert=" + root, "for another host name"},
 		{"127.0.0.1", port, "verify-full&sslrootcert=" + root + ".missing", "root.pem.missing"},
 		{"127.0.0.1", mutual, "require", "client certificate"},
@@ -58,6 +60,9 @@ func TestCertificateErrorsAreNamed(t *testing.T) {
 		url := "postgres://app@" + c[0] + ":" + c[1] + "/app?sslmode=" + c[2]
 		_, err := importer.Open(t.Context(), url, importer.Mapping{})
 		wantError(t, err, c[3])
+		if strings.Contains(err.Error(), "sslmode=") {
+			t.Errorf("the error advises another check: %v", err)
+		}
 		_, err = importer.MigrateUp(t.Context(), url)
 		wantError(t, err, c[3])
 	}

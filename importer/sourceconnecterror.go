@@ -32,7 +32,7 @@ func tlsAdvice(err error) string {
 	)
 	switch {
 	case errors.As(err, &name):
-		return fmt.Sprintf("has a certificate for another host name (%v): use the certificate's host name in the URL, or set sslmode=verify-ca", name)
+		return fmt.Sprintf("has a certificate for another host name (%v): use the certificate's host name in the URL, or give the server a certificate for this name", name)
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "has a certificate from an unknown authority: add sslrootcert=FILE to the URL, with the certificate of that authority"
 	case errors.As(err, &invalid):
