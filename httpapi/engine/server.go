@@ -214,8 +214,9 @@ func (s *Server) listener(h fasthttp.RequestHandler) *fasthttp.Server {
 			s.unused.track(c, state)
 			followState(c, state)
 			noteStream(c, state)
+			renewWriteDeadline(c, state)
 		},
-		ReadTimeout: 10 * time.Second, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout,
+		ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout,
 		ReadBufferSize: maxHeader, MaxRequestBodySize: MaxImportBody,
 		StreamRequestBody: true, HeaderReceived: readLater, // see exchange.body
 		NoDefaultServerHeader: true, NoDefaultContentType: true, DisablePreParseMultipartForm: true,
@@ -223,12 +224,21 @@ func (s *Server) listener(h fasthttp.RequestHandler) *fasthttp.Server {
 	}
 }
 
+// renewWriteDeadline replaces the last response's deadline when a request begins. fasthttp 1.81 does so only after the handler, so on a
+// connection that was idle, it could send neither "100 Continue" nor the refusal of an unreadable request.
+func renewWriteDeadline(c net.Conn, state fasthttp.ConnState) {
+	if state == fasthttp.StateActive {
+		_ = c.SetWriteDeadline(time.Now().Add(readTimeout + writeTimeout)) // on a closed connection, the next read fails too
+	}
+}
+
 // maxHeader bounds the request line and the headers together. Browsers send the cookies of a whole domain, and each connection has a
 // buffer of this size.
 const maxHeader = 32 << 10
 
-// How long a client may take to read an answer, and to begin its next request.
+// How long a client may take to send a request, to read an answer, and to begin its next request.
 const (
+	readTimeout  = 10 * time.Second
 	writeTimeout = 10 * time.Second
 	idleTimeout  = 2 * time.Minute
 )
