@@ -11,8 +11,8 @@ import (
 // today's tests at that release's command version, and lets the release's code replay them.
 var recordVersion = flag.Uint64("record-version", 0, "with -record: apply the logs at this command version, without the entries that need a later one")
 
-// unreleasedRules points to the rules of later versions. That test fills it, in a build where they are variables.
-var unreleasedRules = map[string]*versionRule{}
+// unreleasedGuards points to each use of a later version's rule. That test fills it, in a build where they are variables.
+var unreleasedGuards = map[string]*versionRule{}
 
 // limitedTo returns the log as a cluster would have it that has not finished its upgrade.
 func (log recordedLog) limitedTo(version uint64) recordedLog {
@@ -24,15 +24,15 @@ func (log recordedLog) limitedTo(version uint64) recordedLog {
 	return log
 }
 
-// checkRulesHaveCases applies each rule too early. If no outcome changes, the replay would not notice a forgotten guard either.
+// checkRulesHaveCases applies a rule too early, at one guard after the other. If no outcome changes, the replay would not miss that guard.
 func checkRulesHaveCases(f *FSM, r recording) error {
 	differs := func(log recordedLog) bool {
 		got, _ := replayLog(f, log, nil) // an error shortens the outcomes
 		return !slices.EqualFunc(got, log.Entries, func(o entryOutcome, e recordedEntry) bool { return o == e.Outcome })
 	}
 	var untested []string
-	for _, name := range slices.Sorted(maps.Keys(unreleasedRules)) {
-		rule := unreleasedRules[name]
+	for _, name := range slices.Sorted(maps.Keys(unreleasedGuards)) {
+		rule := unreleasedGuards[name]
 		declared := *rule
 		*rule = versionRule(r.Version)
 		if !slices.ContainsFunc(r.Logs, differs) {

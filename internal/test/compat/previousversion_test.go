@@ -2,11 +2,14 @@ package compat
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -14,7 +17,7 @@ import (
 )
 
 // TestPreviousCommandVersion applies the logs of today's fsm tests at the last release's command version, with the code of both. The
-// outcomes must be equal, or the nodes of a mixed cluster would diverge. Each newer rule must have a case among these logs.
+// outcomes must be equal, or the nodes of a mixed cluster would diverge. Each use of a newer rule must have a case among these logs.
 func TestPreviousCommandVersion(t *testing.T) {
 	last, root := release.Last().Source(t), release.Root(t)
 	declaration, err := os.ReadFile(filepath.Join(last, "fsm/version.go"))
@@ -22,7 +25,7 @@ func TestPreviousCommandVersion(t *testing.T) {
 	version := string(regexp.MustCompile(`const version = (\d+)`).FindSubmatch(declaration)[1])
 	var switchable map[string]string
 	if version != strconv.FormatUint(fsm.Version(), 10) {
-		switchable = makeNewestRulesSwitchable(t, root)
+		switchable = makeNewestGuardsSwitchable(t, root)
 	}
 	// These tests repeat the logs of others, or apply none of their own.
 	const leftOut = "TestRecordedLogs|TestReplicasAgree|TestNoCommandIsUnbounded|FullDisk|Fuzz"
@@ -40,24 +43,40 @@ func testFSM(t *testing.T, source string, flags ...string) {
 	}
 }
 
-// makeNewestRulesSwitchable returns the files of fsm in which the rules of today's version are variables that its tests can reach.
-func makeNewestRulesSwitchable(t *testing.T, root string) map[string]string {
-	declaration := regexp.MustCompile(fmt.Sprintf(`(const )?(rule\w+) +versionRule = %d\b`, fsm.Version()))
+// makeNewestGuardsSwitchable returns the files of fsm in which each use of a rule of today's version is a variable that its tests can reach.
+func makeNewestGuardsSwitchable(t *testing.T, root string) map[string]string {
+	declaration := regexp.MustCompile(fmt.Sprintf(`(rule\w+) +versionRule = %d\b`, fsm.Version()))
 	paths, err := filepath.Glob(filepath.Join(root, "fsm/*.go"))
 	check(t, err)
 	files := map[string]string{}
-	list := "package fsm\n"
+	var rules []string
 	for _, path := range paths {
+		if strings.HasSuffix(path, "_test.go") {
+			continue
+		}
 		source, err := os.ReadFile(path)
 		check(t, err)
+		files["fsm/"+filepath.Base(path)] = string(source)
 		for _, found := range declaration.FindAllSubmatch(source, -1) {
-			if found[1] == nil {
-				t.Fatalf("%s: give %s a const declaration of its own", path, found[2])
-			}
-			list += fmt.Sprintf("func init() { unreleasedRules[%q] = &%[1]s }\n", found[2])
-			files["fsm/"+filepath.Base(path)] = declaration.ReplaceAllString(string(source), "var $2 versionRule = version")
+			rules = append(rules, string(found[1]))
 		}
 	}
-	files["fsm/unreleased_test.go"] = list
+	guard := regexp.MustCompile(`\.Has\((` + strings.Join(rules, "|") + `)\)`)
+	var variables []string
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		lines := strings.Split(files[name], "\n")
+		for i, line := range lines {
+			lines[i] = guard.ReplaceAllStringFunc(line, func(call string) string {
+				variable := fmt.Sprint("guard", len(variables))
+				place := fmt.Sprintf("%s:%d %s", name, i+1, call)
+				variables = append(variables, fmt.Sprintf("var %s versionRule = version\n", variable))
+				files["fsm/unreleased_test.go"] += fmt.Sprintf("func init() { unreleasedGuards[%q] = &%s }\n", place, variable)
+				return ".Has(" + variable + ")"
+			})
+		}
+		files[name] = strings.Join(lines, "\n")
+	}
+	files["fsm/unreleased.go"] = "package fsm\n" + strings.Join(variables, "")
+	files["fsm/unreleased_test.go"] = "package fsm\n" + files["fsm/unreleased_test.go"]
 	return files
 }
