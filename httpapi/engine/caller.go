@@ -32,6 +32,9 @@ const (
 // looked at the other one.
 func (x *Exchange) Authorization() (scheme, value []byte, err error) {
 	all := x.HTTP.Request.Header.PeekAll(fasthttp.HeaderAuthorization)
+	if len(all) == 1 && isEmptyBasic(all[0]) {
+		all = nil
+	}
 	if len(all) == 0 && x.Route.FormToken {
 		return x.formToken()
 	}
@@ -43,6 +46,13 @@ func (x *Exchange) Authorization() (scheme, value []byte, err error) {
 	}
 	scheme, value, _ = bytes.Cut(all[0], []byte(" "))
 	return scheme, bytes.TrimSpace(value), nil
+}
+
+// isEmptyBasic recognizes Basic credentials with neither an ID nor a secret. Swagger UI sends them if both fields are left blank.
+func isEmptyBasic(header []byte) bool {
+	const loneColon = "Og=="
+	scheme, value, _ := bytes.Cut(header, []byte(" "))
+	return bytes.EqualFold(scheme, []byte("Basic")) && string(bytes.TrimSpace(value)) == loneColon
 }
 
 // formToken is the bearer token of a form.
