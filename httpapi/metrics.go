@@ -17,6 +17,7 @@ func registerGauges(c Config) {
 		{"keystone_hash_waiting", "Logins that are waiting for their password to be checked.", func() float64 { return float64(c.Hasher.Stats().Waiting) }},
 		{"keystone_view_remembered_tokens", "Number of verified tokens that this node remembers in its cache.", func() float64 { return float64(c.View.Stats().Remembered) }},
 		{"keystone_view_remembered_bytes", "Approximate size of the cache in which this node remembers verified tokens.", func() float64 { return float64(c.View.Stats().Bytes) }},
+		{"keystone_view_capacity_bytes", "Size up to which the token cache may grow: a tenth of this node's memory.", func() float64 { return float64(c.View.Bytes) }},
 		{"keystone_view_revocations", "Revocations in memory.", func() float64 { return float64(c.View.Stats().Revocations) }},
 		{"keystone_view_clients", "Clients in memory.", func() float64 { return float64(c.View.Stats().Clients) }},
 	}
@@ -30,6 +31,9 @@ func registerGauges(c Config) {
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "keystone_sign_ins_busy_total", Help: "Sign-ins over HTTP, LDAP and RADIUS that were refused because the node was overloaded.",
 		}, func() float64 { return float64(c.Login.BusyRefusals()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "keystone_view_misses_total", Help: "Times that a token check had to read the database, because the answer was not in the token cache.",
+		}, func() float64 { return float64(c.View.Stats().Misses) }),
 	)
 }
 

@@ -23,7 +23,7 @@ const (
 // knownKey caches an API key's effective claims until the stamp changes; see rights.
 type knownKey struct {
 	id     iam.ID
-	slot   uint16
+	slot   uint32
 	stamp  uint64
 	about  remembered   // its claims, and what concerns reads
 	answer []byte       // of an introspection
@@ -119,7 +119,7 @@ func (m *memory) assessKey(digest secret.Digest, now iam.Time) *knownKey {
 	if !found || row.Type() != iam.TypeAPIKey {
 		return nil
 	}
-	k := &knownKey{id: row.ID, slot: slotOf(row.Owner)}
+	k := &knownKey{id: row.ID, slot: m.rights.slotOf(row.Owner)}
 	k.noted.Store(int64(row.LastUsed))
 	k.stamp = m.rights.stamp(k.slot) // before the key is read again, so that a change meanwhile makes it outdated
 	var issued token.Claims

@@ -181,6 +181,7 @@ func (v *View) learn(m *memory, known *remembered, raw []byte, now iam.Time) *re
 		m.verified.add(t, m, now)
 		return nil
 	}
+	v.misses.Add(1)
 	before := t.details.claims
 	ok, sure := m.assess(t, raw, now)
 	if v.ReadIndex != nil && (!ok || lost(&before, &t.details.claims)) {
@@ -223,7 +224,7 @@ func (m *memory) genuine(known *remembered, raw []byte, now iam.Time) *remembere
 		details: &details{claims: *claims, scope: claims.Scope, roles: claims.Roles, expires: claims.ExpiresAt},
 	}
 	if id, err := iam.ParseID(claims.Subject); err == nil {
-		t.slot = slotOf(id)
+		t.slot = m.rights.slotOf(id)
 	}
 	return t
 }

@@ -61,9 +61,16 @@ func (t *remembered) outlivedAnswer(now iam.Time) bool {
 	return second >= t.expires && second < t.details.expires
 }
 
-// spent tells whether a cache entry is empty, outdated or expired.
+// spent tells whether a cache entry is empty, outdated or expired. A kind outlives the token that first showed it, because the person's
+// next token needs it.
 func (m *memory) spent(t *remembered, now iam.Time) bool {
-	return !m.current(t) || t.expires <= now.Unix()
+	switch {
+	case !m.current(t):
+		return true
+	case t.shared:
+		return t.kind.until <= now.Unix()
+	}
+	return t.expires <= now.Unix()
 }
 
 // kindOf returns the kind that a text would be of if its signature were good, and nil if no such kind is known.

@@ -71,9 +71,9 @@ func keyOf(jti string) tokenKey {
 	return tokenKey(digest[:])
 }
 
-func newMemory(s *store.Store) *memory {
+func newMemory(s *store.Store, c Config) *memory {
 	return &memory{
-		rights: newRights(s), common: new(commonDetails), feed: new(atomic.Pointer[iam.FeedTerm]),
+		rights: newRights(s, c.Bytes), common: new(commonDetails), feed: new(atomic.Pointer[iam.FeedTerm]),
 		rows: map[string]iam.Key{}, keys: new(token.KeySet),
 		clients: newConcurrentMap[string, *iam.Client](), registered: new(atomic.Int64),
 		tokens: new(revokedIDs), sessions: new(revokedIDs),
@@ -109,11 +109,11 @@ func (m *memory) take(row any, deleted bool) (rebuild bool) {
 		m.rights.userChanged(r, deleted)
 	case iam.APIKey:
 		if deleted {
-			m.rights.people[slotOf(r.Owner)].Add(1)
+			m.rights.outdatePerson(r.Owner)
 		}
 	case iam.Link:
 		if deleted || r.LastUsed == 0 { // sign-ins write it too
-			m.rights.people[slotOf(r.User)].Add(1)
+			m.rights.outdatePerson(r.User)
 		}
 	case iam.Role, iam.Scope, iam.Group, iam.Provider:
 		m.rights.general.Add(1)
@@ -219,7 +219,7 @@ func (m *memory) deadByClient(c *token.Claims) bool {
 
 // load reads the whole picture from the store.
 func load(s *store.Store, c Config) (*memory, error) {
-	m := newMemory(s)
+	m := newMemory(s, c)
 	m.keys.Remembering(int(c.Bytes / genuineShare))
 	m.seen = token.NewIDSet(int(c.Bytes / seenShare))
 	if err := s.View(func(r *store.Reader) error {

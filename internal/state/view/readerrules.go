@@ -12,9 +12,6 @@ import (
 // An application that admits only some people is told that the tokens of all others are inactive, as its proxy would refuse them. Its own
 // tokens have passed its rules already, and most applications have none, so only the remaining cases come here.
 
-// maxAdmissions is how many decisions a node remembers, of about 150 bytes each. Then it begins anew.
-const maxAdmissions = 200_000
-
 // visit is a person who presents another client's token to an application.
 type visit struct {
 	subject string
@@ -77,12 +74,13 @@ func (v *View) tells(reader *iam.Client, t *remembered, now iam.Time, mayWait bo
 	if !mayWait {
 		return false, false
 	}
+	v.misses.Add(1)
 	found, err := m.admitVisit(key, stamp, now)
 	if err != nil {
 		return false, true
 	}
 	if !t.keepFirstReader(reader, found) {
-		m.keepAdmission(key, found)
+		m.keepAdmission(key, found, v.Remembered)
 	}
 	return found.admitted, true
 }
@@ -103,8 +101,9 @@ func (m *memory) admitVisit(key visit, stamp uint64, now iam.Time) (admission, e
 	return found, err
 }
 
-func (m *memory) keepAdmission(key visit, found admission) {
-	if m.admissions.Size() >= maxAdmissions {
+// keepAdmission remembers at most so many decisions, of about 150 bytes each. Then it begins anew.
+func (m *memory) keepAdmission(key visit, found admission, most int) {
+	if m.admissions.Size() >= most {
 		m.admissions.Clear()
 	}
 	m.admissions.Store(key, found)

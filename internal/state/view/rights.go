@@ -1,6 +1,7 @@
 package view
 
 import (
+	"encoding/binary"
 	"slices"
 	"sync/atomic"
 
@@ -11,17 +12,20 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// slots is the number of change counters that users are spread over. Changing a user invalidates the cached tokens of everybody in that
-// slot: about three of 100,000 users.
-const slots = 1 << 15
+// Users are spread over slots, each of which has a change counter. Changing a user invalidates the cached tokens of everybody in that slot,
+// so the slots grow with the cache. maxSlots keeps them from taking more than 4 MiB of an idle node.
+const (
+	cacheBytesPerSlot = 2 << 10
+	maxSlots          = 1 << 20
+)
 
 // rights tracks when a token's effective claims must be recomputed. A token lists the rights that its subject held when it was issued.
 // Reading the current rights for each request would be slow, so results are cached until a counter changes.
 type rights struct {
 	store   *store.Store
 	general atomic.Uint64 // counts the changes of roles, groups, scopes, providers and clients
-	people  [slots]atomic.Uint32
-	seen    [slots]uint64 // the highest user version per slot; used only by the committing goroutine
+	people  []atomic.Uint32
+	seen    map[uint32]uint64 // the highest user version per slot; used only by the committing goroutine
 	roles   concurrentMap[iam.ID, role]
 	origins atomic.Pointer[webOrigins]
 }
@@ -32,19 +36,28 @@ type role struct {
 	access.Role
 }
 
-func newRights(s *store.Store) *rights {
-	return &rights{store: s, roles: newConcurrentMap[iam.ID, role]()}
+func newRights(s *store.Store, cacheBytes int64) *rights {
+	return &rights{
+		store:  s,
+		people: make([]atomic.Uint32, min(cacheBytes/cacheBytesPerSlot+1, maxSlots)),
+		seen:   map[uint32]uint64{},
+		roles:  newConcurrentMap[iam.ID, role](),
+	}
 }
 
 // slotOf is the counter of a user. The end of an id is random in every version of UUIDs that is in use.
-func slotOf(id iam.ID) uint16 { return (uint16(id[14])<<8 | uint16(id[15])) % slots }
+func (r *rights) slotOf(id iam.ID) uint32 {
+	return binary.BigEndian.Uint32(id[12:]) % uint32(len(r.people))
+}
+
+func (r *rights) outdatePerson(id iam.ID) { r.people[r.slotOf(id)].Add(1) }
 
 // stamp changes with every change that affects a slot's tokens. A sum is enough, because the counters never decrease.
-func (r *rights) stamp(slot uint16) uint64 { return r.general.Load() + uint64(r.people[slot].Load()) }
+func (r *rights) stamp(slot uint32) uint64 { return r.general.Load() + uint64(r.people[slot].Load()) }
 
 // userChanged invalidates a user's cached tokens. Logins also write the row, but leave Version unchanged.
 func (r *rights) userChanged(u iam.User, deleted bool) {
-	slot := slotOf(u.ID)
+	slot := r.slotOf(u.ID)
 	if deleted || u.Version > r.seen[slot] {
 		r.seen[slot] = max(r.seen[slot], u.Version)
 		r.people[slot].Add(1)

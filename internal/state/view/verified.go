@@ -19,8 +19,8 @@ var seed = maphash.MakeSeed()
 // 128 bytes, and the rest is in details.
 type remembered struct {
 	text    string // the token, followed by the answer while it is alive
+	slot    uint32 // counter of its subject: see rights
 	raw     uint16 // length of the token, at most token.MaxBytes
-	slot    uint16 // counter of its subject: see rights
 	service bool
 	common  bool   // for every client without audiences of its own: see concerns
 	revoked bool   // found to be dead at the stamp

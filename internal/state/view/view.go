@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// DefaultRemembered is the default number of cache slots for tokens and kinds, of about 2 KiB each. That is more than fit into
-	// DefaultBytes, because individual sets fill up long before the whole cache does.
+	// DefaultRemembered is the number of cache slots for tokens and kinds that goes with DefaultBytes. That is more than fit into
+	// those bytes, because individual sets fill up long before the whole cache does.
 	DefaultRemembered = 200_000
 	// DefaultBytes is how much memory they may take: a token with 150 scopes is as large as ten others.
 	DefaultBytes = 256 << 20
@@ -31,7 +31,8 @@ type Config struct {
 	// Behind tells whether the node is still catching up. Old log entries may have keys that an earlier cluster secret sealed, so the
 	// view then goes on without keys instead of failing. Nil: it never is.
 	Behind func() bool
-	// Remembered is the number of token cache slots, rounded up to a power of two; 0 means DefaultRemembered.
+	// Remembered is the number of token cache slots, rounded up to a power of two. If it is 0, it grows in proportion to Bytes, and is
+	// at least DefaultRemembered.
 	Remembered int
 	// Marks distinguish Keystone's own tokens in the compatible mode from those that others could sign with the shared secret. Without Marks,
 	// no token of that mode can administer Keystone.
@@ -55,15 +56,16 @@ type View struct {
 	Config
 	memory  atomic.Pointer[memory]
 	keyUses concurrentMap[iam.ID, iam.Time] // of API keys, which the cluster has not been told
+	misses  atomic.Uint64
 }
 
 // New returns the view of what is in the store.
 func New(c Config, s *store.Store) (*View, error) {
-	if c.Remembered == 0 {
-		c.Remembered = DefaultRemembered
-	}
 	if c.Bytes == 0 {
 		c.Bytes = DefaultBytes
+	}
+	if c.Remembered == 0 {
+		c.Remembered = int(max(c.Bytes, DefaultBytes) * DefaultRemembered / DefaultBytes)
 	}
 	v := &View{Config: c, keyUses: newConcurrentMap[iam.ID, iam.Time]()}
 	m, err := load(s, c)
@@ -152,6 +154,9 @@ type Stats struct {
 	Revocations int
 	Clients     int
 	Registered  int // of the clients, those that introduced themselves
+
+	// Misses counts how often a check of a genuine token had to read the store, for the token's rights or for the reader's access rules.
+	Misses uint64
 }
 
 // Stats counts what the view holds.
@@ -163,5 +168,6 @@ func (v *View) Stats() Stats {
 		Revocations: m.tokens.size() + m.sessions.size() + m.users.Size() + m.ended.Size() + m.byClients.Size(),
 		Clients:     m.clients.Size(),
 		Registered:  int(m.registered.Load()),
+		Misses:      v.misses.Load(),
 	}
 }

@@ -33,7 +33,6 @@ const (
 	connectionBytes = 48 << 10
 	leastConns      = 256
 	maxConns        = 65_536 // more than that no node has files for
-	maxTokenBytes   = 256 << 20
 	maxBodyBytes    = 64 << 20
 	maxSearchBytes  = 1 << 30
 )
@@ -71,7 +70,7 @@ func (m Budget) SharedBy(nodes uint64) Budget {
 // ShareOut gives each part of a node its share, unless it was set by itself.
 func (m Budget) ShareOut(c *node.Config) {
 	c.Hasher.MemoryKiB = m.bytes / partHashes >> 10
-	c.TokenMemory = int64(min(m.bytes/partTokens, maxTokenBytes))
+	c.TokenMemory = int64(m.bytes / partTokens)
 	c.BodyMemory = int64(min(m.bytes/partBodies, maxBodyBytes))
 	c.SearchMemory = int(min(m.bytes/partSearch, maxSearchBytes))
 	if c.Connections.Most == 0 {

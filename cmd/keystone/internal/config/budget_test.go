@@ -64,6 +64,9 @@ func TestMemoryIsSharedOut(t *testing.T) {
 		if taken > mib<<20*7/8 {
 			t.Errorf("of %d MiB %d are given away", mib, taken>>20)
 		}
+		if uint64(c.TokenMemory) != mib<<20/10 {
+			t.Errorf("of %d MiB, the token cache gets %d, want a tenth", mib, c.TokenMemory>>20)
+		}
 		helpers, heap := c.Hasher.MemoryKiB<<10, Budget{bytes: mib << 20}.heapLimit()
 		if helpers+heap > mib<<20 || taken-helpers > heap || mib<<20/partReader > helpers {
 			t.Errorf("of %d MiB, helpers get %d, and the heap %d for shares of %d", mib, helpers>>20, heap>>20, (taken-helpers)>>20)
