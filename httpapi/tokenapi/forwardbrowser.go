@@ -50,10 +50,10 @@ func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
 	case visitor == nil:
 		return false, nil
 	}
-	if err := a.noteSharedComputer(ctx, x, visitor.SessionID); err != nil {
-		return true, err
+	if visitor.Browser.Shared {
+		a.noteSharedComputer(ctx, x, visitor.Browser)
 	}
-	x.Caller.Claims = visitor
+	x.Caller.Claims = visitor.Claims
 	verified, err := a.verify(ctx, x, engine.Nothing{})
 	switch {
 	case err == nil:
@@ -67,16 +67,11 @@ func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
 }
 
 // noteSharedComputer asks the proxy to keep the website's answer out of a shared computer's cache, and counts a person's activity.
-func (a *API) noteSharedComputer(ctx context.Context, x *engine.Exchange, session iam.ID) error {
-	b, shared, err := a.Site.SignIn.SharedBrowserOf(session)
-	if !shared {
-		return err
-	}
+func (a *API) noteSharedComputer(ctx context.Context, x *engine.Exchange, b iam.Browser) {
 	x.HTTP.Response.Header.Set("X-Keystone-Cache-Control", "no-store")
 	if hosted.OpenedByPerson(x.HTTP.Request.Header.Peek) {
 		a.Site.SignIn.NoteActivity(ctx, b)
 	}
-	return nil
 }
 
 // proxyMode reads the parameter mode.

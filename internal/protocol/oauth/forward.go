@@ -24,13 +24,20 @@ func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[s
 		return nil, nil
 	}
 	id, _ := iam.ParseID(c.Subject) // the view has found its user
-	err = s.withSubject(id, func(r *store.Reader, subject *access.Subject) error {
+	err = s.State.Read(func(r *store.Reader) error {
+		r.ShareRows()
+		user, exists := r.User(id)
+		if !exists {
+			return access.UnknownUser.Refusal(user)
+		}
 		if !own {
-			if decision := s.admitDelegated(r, subject.User, app, c); decision != access.Admitted {
+			if decision := s.admitDelegated(r, user, app, c); decision != access.Admitted {
 				return iam.Errorf(iam.Forbidden, "%s", explainForwardRefusal(decision)).Because(iam.Cause(decision))
 			}
 		}
-		mapped = claims.Mapped(r, subject, app)
+		if len(app.Claims) > 0 {
+			mapped = claims.Mapped(r, new(access.Resolve(r, user)), app)
+		}
 		return nil
 	})
 	return mapped, err

@@ -37,9 +37,15 @@ func (s *Service) OpenProxySession(ctx context.Context, o fsm.Origin, client *ia
 	return proxyCookiePrefix + session.ID.String() + "." + random, session.ID, nil
 }
 
-// ProxyVisitor returns what an access token of the application would say now about the holder of its cookie, and nil if that opens
-// nothing. Nothing is cached, so a logout or a lost role counts at the next request.
-func (s *Service) ProxyVisitor(ctx context.Context, client *iam.Client, cookie string) (*token.Claims, error) {
+// Visitor is the holder of a website's cookie.
+type Visitor struct {
+	Claims  *token.Claims // what an access token of the application would say now
+	Browser iam.Browser   // the sign-in that the cookie came from
+}
+
+// ProxyVisitor returns the holder of an application's cookie, and nil if the cookie opens nothing. No decision is cached, so a logout or
+// a lost role counts at the next request.
+func (s *Service) ProxyVisitor(ctx context.Context, client *iam.Client, cookie string) (*Visitor, error) {
 	rest, isOurs := strings.CutPrefix(cookie, proxyCookiePrefix)
 	text, random, _ := strings.Cut(rest, ".")
 	id, err := iam.ParseID(text)
@@ -55,17 +61,19 @@ func (s *Service) ProxyVisitor(ctx context.Context, client *iam.Client, cookie s
 	} else if err != nil {
 		return nil, err
 	}
-	var claims *token.Claims
+	var visitor *Visitor
 	err = s.State.Read(func(r *store.Reader) (err error) {
-		claims, err = s.claimsOfProxySession(r, client, session)
+		r.ShareRows()
+		visitor, err = s.admitVisitor(r, client, session)
 		return err
 	})
-	return claims, err
+	return visitor, err
 }
 
-func (s *Service) claimsOfProxySession(r *store.Reader, client *iam.Client, session iam.Session) (*token.Claims, error) {
+func (s *Service) admitVisitor(r *store.Reader, client *iam.Client, session iam.Session) (*Visitor, error) {
 	entry := access.InSession(r, session)
-	if b, signedIn := r.Browser(session.Browser); !signedIn || b.ExpiresAt <= s.Now() || access.Admit(s.moment(r), entry) != access.Admitted {
+	b, signedIn := r.Browser(session.Browser)
+	if !signedIn || b.ExpiresAt <= s.Now() || access.Admit(s.moment(r), entry) != access.Admitted {
 		return nil, nil
 	}
 	subject := access.Resolve(r, entry.User)
@@ -78,7 +86,7 @@ func (s *Service) claimsOfProxySession(r *store.Reader, client *iam.Client, sess
 		Audience: access.Audiences(s.View.Settings(), client), AuthTime: session.AuthTime.Unix(), ACR: session.ACR, AMR: session.AMR,
 	}
 	s.View.DescribePerson(r, c, &subject)
-	return c, nil
+	return &Visitor{Claims: c, Browser: b}, nil
 }
 
 // noteProxyUse does every few minutes what a refresh does for other sessions: it asks the person's directory, and keeps the login
