@@ -397,11 +397,13 @@ func TestAllocationsFromSocketToSocket(t *testing.T) {
 		request string
 		most    float64
 	}{
-		"Basic":            {about(s.user, demo), 0},
-		"bearer":           {about(s.user, bearerHeader(s.service)), 0},
-		"verify":           {wire(verifying+"?scope=read:profile", "", bearerHeader(s.user)), 0},
-		"the general path": {about(s.user, demo, "Origin: https://app.example"), 5},
-		"a batch":          {wire("POST "+v1+"/auth/introspect-batch", hundred, demo, jsonHeader), 8},
+		"Basic":              {about(s.user, demo), 0},
+		"bearer":             {about(s.user, bearerHeader(s.service)), 0},
+		"verify":             {wire(verifying+"?scope=read:profile", "", bearerHeader(s.user)), 0},
+		"a secret in a form": {wire("POST /oauth2/introspect", "token="+s.user.AccessToken+"&"+formCredentials(s.client), demo, formHeader), 0},
+		"a batch of one":     {wire(batching, batchOf(s.user.AccessToken), demo, jsonHeader), 0},
+		"the general path":   {about(s.user, demo, "Origin: https://app.example"), 5},
+		"a batch":            {wire("POST "+v1+"/auth/introspect-batch", hundred, demo, jsonHeader), 8},
 	} {
 		l, request, room := s.open(), []byte(c.request), make([]byte, 256<<10)
 		want := l.ask(c.request)

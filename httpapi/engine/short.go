@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"crypto/subtle"
 	"encoding/base64"
 	"log/slog"
 	"net"
@@ -25,6 +26,7 @@ import (
 type Plain struct {
 	ContentType, Accept, Body []byte
 	Query                     fasthttp.Args
+	Form                      form // empty unless the body is a form
 	Now                       iam.Time
 	// Caller is a client with its secret, or a bearer token. The claims are those of View.VerifyKnown.
 	Caller oauth.Caller
@@ -35,6 +37,12 @@ type Plain struct {
 	wire   []byte // all that is sent
 	date   []byte // the header line for that second
 	second int64
+}
+
+// HasMediaType tells whether the Content-Type header names this type, in exactly this spelling.
+func (p *Plain) HasMediaType(media string) bool {
+	named, _, _ := bytes.Cut(p.ContentType, []byte(";"))
+	return string(named) == media
 }
 
 var plains = sync.Pool{New: func() any { return new(Plain) }}
@@ -111,6 +119,7 @@ func (c *shortConn) answer(head *plainHead, body []byte) (answered bool, err err
 func (p *Plain) release() {
 	p.ContentType, p.Accept, p.Body, p.Caller = nil, nil, nil, oauth.Caller{}
 	p.Headers, p.Answer = p.Headers[:0], p.Answer[:0]
+	p.Form.parameters = p.Form.parameters[:0] // the next request must not get these credentials
 	if cap(p.wire) <= keptBody {
 		plains.Put(p)
 	}
@@ -139,18 +148,10 @@ func (c *shortConn) decide(head *plainHead, p *Plain) (answered bool) {
 			answered = false
 		}
 	}()
-	authorization := head.values[fieldAuthorization]
-	if token, ok := bytes.CutPrefix(authorization, []byte("Bearer ")); ok {
-		claims, foreign := s.View.VerifyKnown(token, p.Now)
-		if claims == nil || claims.Binding != (iam.Binding{}) || claims.APIKey && rt.Path != VerifyPath {
-			return false
-		}
-		p.Caller = oauth.Caller{Claims: claims, Foreign: foreign}
-	} else if basic, ok := bytes.CutPrefix(authorization, []byte("Basic ")); ok && rt.Auth == ClientOrBearer {
-		if p.Caller.Client = c.recognize(basic, p.Now); p.Caller.Client == nil {
-			return false
-		}
-	} else {
+	if p.HasMediaType("application/x-www-form-urlencoded") && p.Form.Read(p.Body) != nil {
+		return false
+	}
+	if !c.identify(rt, head.values[fieldAuthorization], p) {
 		return false
 	}
 	if rt.Limit == LimitByClient && s.Limiter != nil && s.hasOwnLimit(p.Caller) {
@@ -159,14 +160,45 @@ func (c *shortConn) decide(head *plainHead, p *Plain) (answered bool) {
 	return rt.Short(p)
 }
 
-// recognize returns the client whose credentials these are, if they have only one reading: see parseBasic.
-func (c *shortConn) recognize(basic []byte, now iam.Time) *iam.Client {
+// identify sets p.Caller as Exchange.IdentifyClient would, and returns false unless that is sure to succeed.
+func (c *shortConn) identify(rt *shortRoute, authorization []byte, p *Plain) bool {
+	if len(p.Form.Get(paramAssertion)) > 0 || len(p.Form.Get(paramAssertionType)) > 0 {
+		return false
+	}
+	id, secret := p.Form.Get("client_id"), p.Form.Get("client_secret")
+	if token, ok := bytes.CutPrefix(authorization, []byte("Bearer ")); ok {
+		claims, foreign := c.server.View.VerifyKnown(token, p.Now)
+		p.Caller = oauth.Caller{Claims: claims, Foreign: foreign}
+		return len(secret) == 0 && claims != nil && claims.Binding == (iam.Binding{}) && (!claims.APIKey || rt.Path == VerifyPath)
+	}
+	if rt.Auth != ClientOrBearer {
+		return false
+	}
+	if basic, ok := bytes.CutPrefix(authorization, []byte("Basic ")); ok {
+		p.Caller.Client = c.recognizeBasic(basic, id, secret, p.Now)
+	} else if authorization == nil {
+		p.Caller.Client = c.recognize(id, secret, p.Now)
+	}
+	return p.Caller.Client != nil
+}
+
+// recognizeBasic returns the client whose credentials these are, if they have only one reading: see parseBasic. The form may repeat
+// them, as lua-resty-openidc does.
+func (c *shortConn) recognizeBasic(basic, formID, formSecret []byte, now iam.Time) *iam.Client {
 	var onStack [192]byte
 	text, err := base64.StdEncoding.AppendDecode(onStack[:0], basic)
 	id, secret, ok := bytes.Cut(text, []byte(":"))
 	if err != nil || !ok || bytes.IndexByte(text, '%') >= 0 || bytes.IndexByte(text, '+') >= 0 {
 		return nil
 	}
+	if (len(formID) > 0 && !bytes.Equal(formID, id)) || (len(formSecret) > 0 && subtle.ConstantTimeCompare(formSecret, secret) == 0) {
+		return nil
+	}
+	return c.recognize(id, secret, now)
+}
+
+// recognize returns the client if the secret is known to be right.
+func (c *shortConn) recognize(id, secret []byte, now iam.Time) *iam.Client {
 	if string(id) != c.clientID {
 		c.clientID = string(id)
 	}

@@ -51,7 +51,7 @@ type shortConn struct {
 	armed    time.Time // when the deadlines were set; zero: they are not ours
 	host     string    // the last Host header that was found good
 	allowed  []string  // the allowed hosts at that time
-	clientID string    // the last one in HTTP Basic, so that the next request need not make a string
+	clientID string    // the last one that was presented, so that the next request need not make a string
 }
 
 // NetConn returns the connection below.

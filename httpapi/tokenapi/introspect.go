@@ -28,7 +28,7 @@ func (a *API) introspectionRoutes() []engine.Route {
 			},
 		},
 		{
-			Method: "POST", Path: engine.BasePath + "/auth/introspect-batch", Handle: engine.Raw(a.introspectBatch), Auth: engine.ClientOrBearer, AnyAudience: true, Limit: engine.LimitByClient, Body: engine.BodyJSON, BodyLimit: engine.MaxChecksBody, NoStore: true, LogDebug: true, AllowStale: true,
+			Method: "POST", Path: engine.BasePath + "/auth/introspect-batch", Handle: engine.Raw(a.introspectBatch), Short: a.introspectBatchShort, Auth: engine.ClientOrBearer, AnyAudience: true, Limit: engine.LimitByClient, Body: engine.BodyJSON, BodyLimit: engine.MaxChecksBody, NoStore: true, LogDebug: true, AllowStale: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Introspect many tokens", Success: "The claims of each token, in the order of the request.",
 				Text: "Accepts 1 to 100 tokens, and counts as one request for rate limits. The client authenticates with HTTP Basic " +

@@ -12,15 +12,10 @@ import (
 
 // The short paths of introspect and verify: see engine.Plain. Each returns false for all but the usual requests that succeed.
 
-// introspectFormShort is introspect for a form that has nothing but the token, and perhaps the usual hint.
+// introspectFormShort is introspect for a form.
 func (a *API) introspectFormShort(p *engine.Plain) bool {
-	const hint = "token_type_hint=access_token"
-	form := bytes.TrimSuffix(p.Body, []byte("&"+hint))
-	if len(form) == len(p.Body) {
-		form = bytes.TrimPrefix(form, []byte(hint+"&"))
-	}
-	raw, ok := bytes.CutPrefix(form, []byte("token="))
-	return ok && isMedia(p.ContentType, "application/x-www-form-urlencoded") && a.introspectKnown(p, raw)
+	hint := p.Form.Get("token_type_hint")
+	return (len(hint) == 0 || string(hint) == "access_token") && a.introspectKnown(p, p.Form.Get("token"))
 }
 
 // introspectShort takes JSON as well.
@@ -31,12 +26,31 @@ func (a *API) introspectShort(p *engine.Plain) bool {
 	}
 	rest, opened := bytes.CutPrefix(bytes.TrimPrefix(rest, []byte(" ")), []byte(`"`))
 	raw, closed := bytes.CutSuffix(rest, []byte(`"}`))
-	return opened && closed && isMedia(p.ContentType, engine.ContentJSON) && a.introspectKnown(p, raw)
+	return opened && closed && p.HasMediaType(engine.ContentJSON) && a.introspectKnown(p, raw)
 }
 
-func isMedia(contentType []byte, media string) bool {
-	named, _, _ := bytes.Cut(contentType, []byte(";"))
-	return string(named) == media
+// maxShortBatch bounds the work that is done twice if a batch has an unknown token. A larger batch spreads the cost of the general path
+// over its tokens.
+const maxShortBatch = 8
+
+// introspectBatchShort is introspectBatch for a few tokens. The SDKs also send a single token as a batch.
+func (a *API) introspectBatchShort(p *engine.Plain) bool {
+	var onStack [maxShortBatch][]byte
+	tokens, ok := splitTokens(onStack[:0], p.Body)
+	if !ok || !p.HasMediaType(engine.ContentJSON) {
+		return false
+	}
+	p.Answer = append(p.Answer, `{"results":[`...)
+	for i, raw := range tokens {
+		if i > 0 {
+			p.Answer = append(p.Answer, ',')
+		}
+		if !a.introspectKnown(p, raw) {
+			return false
+		}
+	}
+	p.Answer = append(p.Answer, "]}"...)
+	return true
 }
 
 // introspectKnown need not look for escapes or more parameters in raw: no known token has their characters.
