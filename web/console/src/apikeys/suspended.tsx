@@ -1,6 +1,7 @@
 import { Play, Trash2 } from "lucide-react";
 import { api, call, must, type Schemas } from "../api/client";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Check, type Entered } from "../ui/form";
 import { Card } from "../ui/page";
 import { Loaded, Note } from "../ui/state";

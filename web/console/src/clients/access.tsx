@@ -12,7 +12,7 @@ import { Check, type Entered, FieldGroup, invalid } from "../ui/form";
 import { Card } from "../ui/page";
 import { Picker } from "../ui/picker";
 import { Loaded } from "../ui/state";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { wayOf } from "./explain";
 
 export const allowedOf = (client: Client) => [...(client.allowed_groups ?? []), ...(client.allowed_roles ?? []).map((role) => `role ${role}`)];

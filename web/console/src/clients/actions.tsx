@@ -6,14 +6,15 @@ import { allowing, allows, useMay } from "../api/may";
 import { EndedRenewals } from "../cluster/endedrenewals";
 import { onlyLocal } from "../sites/origin";
 import { AfterLockDown } from "../apikeys/made";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { eachRow, listed } from "../ui/bulk";
 import { Secret } from "../ui/copy";
 import { Select } from "../ui/form";
 import { Note, Receipt } from "../ui/state";
 import { duration } from "../ui/time";
 import { UnconfirmedApplications, UnconfirmedDevices } from "../users/unconfirmed";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 const pathOf = (client: Client) => ({ params: { path: { id: client.client_id } } });
 const setActive = (client: Client, active: boolean) => must(call.PATCH("/api/v1/admin/clients/{id}", { ...pathOf(client), body: { is_active: active } }));

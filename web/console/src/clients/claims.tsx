@@ -6,7 +6,7 @@ import { groupSource, roleSource } from "../api/sources";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, FieldGroup, invalid, Select } from "../ui/form";
 import { Suggest } from "../ui/picker";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { ExplainCard } from "./explain";
 
 type Claim = Schemas["Claim"];

@@ -1,5 +1,5 @@
 import { Plus } from "lucide-react";
-import { api, call, must, type Schemas } from "../api/client";
+import { api, call, must } from "../api/client";
 import { useMay } from "../api/may";
 import { MarkedName } from "../sites/origin";
 import { useAddress } from "../ui/address";
@@ -10,8 +10,6 @@ import { bulkActions } from "./actions";
 import { kindOf } from "./kinds";
 import { NewClient } from "./new";
 import { ClientPage } from "./page";
-
-export type Client = Schemas["Client"];
 
 export function Clients() {
 	const address = useAddress();

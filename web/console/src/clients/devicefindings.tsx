@@ -1,6 +1,6 @@
 import { api } from "../api/client";
 import { Note } from "../ui/state";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 // DeviceFindings shows what `keystone doctor` knows about an application's devices. Their dropped packets are not in the audit log.
 export function DeviceFindings({ client }: { client: Client }) {

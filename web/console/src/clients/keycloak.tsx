@@ -2,7 +2,7 @@ import { roleSource } from "../api/sources";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, invalid, Lines, Several } from "../ui/form";
 import { Picker } from "../ui/picker";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 const defaultScopes = ["address", "email", "groups", "phone", "profile"].map((value) => ({ value, label: value }));
 

@@ -1,5 +1,5 @@
 import { AppWindow, FileBadge, FolderTree, type LucideIcon, Server, ShieldCheck, Smartphone, SquareTerminal, Wifi } from "lucide-react";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 export interface Kind {
 	id: "web" | "spa" | "proxy" | "android" | "ios" | "native" | "saml" | "ldap" | "linux" | "radius" | "service";

@@ -4,7 +4,7 @@ import { Sentence } from "../audit/latest";
 import { awaitsSecondFactor } from "../audit/words";
 import { Note, Skeleton } from "../ui/state";
 import { Time } from "../ui/time";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { isForPeople } from "./kinds";
 
 // LastSignIn shows whether the latest attempt to use an application worked. While waiting, it keeps asking.

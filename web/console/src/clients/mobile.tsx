@@ -1,6 +1,6 @@
 import { base } from "../api/base";
 import { Snippet } from "../ui/copy";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 const swift = (text: string) => JSON.stringify(text);
 const kotlin = (text: string) => JSON.stringify(text).replaceAll("$", "\\$");

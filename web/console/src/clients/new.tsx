@@ -9,7 +9,7 @@ import { Note } from "../ui/state";
 import { Tile } from "../ui/tile";
 import { AccessFields, readAccess } from "./access";
 import { Audiences } from "./audiences";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { type Kind, kinds } from "./kinds";
 import { DeviceFindings } from "./devicefindings";
 import { LastSignIn } from "./lastsignin";

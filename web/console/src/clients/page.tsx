@@ -9,7 +9,7 @@ import type { Editable } from "../ui/edit";
 import { Page, Tabs } from "../ui/page";
 import { Badge, Loaded } from "../ui/state";
 import { ClientActions } from "./actions";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { kindOf } from "./kinds";
 import { AccessTab, ActivityTab, ConnectTab, SettingsTab } from "./tabs";
 

@@ -2,7 +2,7 @@ import { useState } from "react";
 import { type Editable, EditCard } from "../ui/edit";
 import { type Entered, FieldGroup, invalid, Lines } from "../ui/form";
 import { Note } from "../ui/state";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 // cut divides a line at the first match. The second part is empty if there is none.
 function cut(line: string, separator: RegExp): [string, string] {

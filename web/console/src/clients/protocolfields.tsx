@@ -2,7 +2,7 @@ import { Plus, X } from "lucide-react";
 import { Fragment, useState } from "react";
 import type { Schemas } from "../api/client";
 import { Check, type Entered, Field, FieldGroup, invalid, Lines, Select } from "../ui/form";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 type Attribute = Schemas["RADIUSAttribute"];
 type RADIUS = Client["radius"];

@@ -2,12 +2,13 @@ import { Download, RefreshCw } from "lucide-react";
 import { useState } from "react";
 import { api, call, must, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Snippet } from "../ui/copy";
 import { saveAs } from "../ui/file";
 import { Select } from "../ui/form";
 import { Loaded, Note } from "../ui/state";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { NodeListeners } from "./listeners";
 import { SSHAuthority } from "./sshauthority";
 

@@ -4,8 +4,7 @@ import { Snippet } from "../ui/copy";
 import { type Entered, Field, invalid, Lines, Select } from "../ui/form";
 import { Loaded } from "../ui/state";
 import { AccessFields, readAccess } from "./access";
-import type { Client } from "./clients";
-import { proxyCallback } from "./kinds";
+import type { Client } from "./client";
 import { InsecureRedirects, OpenPaths } from "./settings";
 
 // callbackOf makes a redirect URI of the address of a website.

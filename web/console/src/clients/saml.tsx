@@ -7,7 +7,7 @@ import { Check, type Entered, Field, Form, invalid, Lines, Select } from "../ui/
 import { Pairs } from "../ui/pairs";
 import { Loaded, Note } from "../ui/state";
 import { AccessFields, readAccess } from "./access";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { FirstParty, InsecureRedirects } from "./settings";
 
 const largest = 256 * 1024;

@@ -1,6 +1,6 @@
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, invalid, Lines } from "../ui/form";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 function readSecurity(entered: Entered): Partial<Client> {
 	return {

@@ -5,7 +5,7 @@ import { useMay } from "../api/may";
 import { Snippet } from "../ui/copy";
 import { Select } from "../ui/form";
 import { Skeleton } from "../ui/state";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { credentialOf } from "./security";
 import type { Purpose } from "./service";
 

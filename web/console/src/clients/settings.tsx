@@ -4,7 +4,7 @@ import { Check, type Entered, Field, Lines, Select, Several } from "../ui/form";
 import { Picker } from "../ui/picker";
 import { Audiences } from "./audiences";
 import { CacheLease } from "./cachelease";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { kindOf } from "./kinds";
 
 export const FirstParty = ({ checked }: { checked: boolean }) => (

@@ -1,7 +1,7 @@
 import { lazy, Suspense } from "react";
 import { base } from "../api/base";
 import { Snippet } from "../ui/copy";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { kindOf } from "./kinds";
 import { ProxyConfig } from "./proxy";
 import { SAMLValues } from "./saml";

@@ -1,7 +1,8 @@
 import { RefreshCw } from "lucide-react";
 import { api, call, must } from "../api/client";
 import { useMay } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Snippet } from "../ui/copy";
 import { Loaded, Note } from "../ui/state";
 

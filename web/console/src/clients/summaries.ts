@@ -1,7 +1,7 @@
 import { summaryOf } from "../ui/fold";
 import { counted, duration } from "../ui/time";
 import { allowedOf } from "./access";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { kindOf } from "./kinds";
 import { grantTypes } from "./settings";
 

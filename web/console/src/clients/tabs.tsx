@@ -16,7 +16,7 @@ import { counted, exactly } from "../ui/time";
 import { AccessRules, Report } from "./access";
 import { NewSecret } from "./actions";
 import { ClientClaims } from "./claims";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 import { ExplainAccess } from "./explain";
 import { isForPeople, kindOf, usesOAuth } from "./kinds";
 import { DeviceFindings } from "./devicefindings";

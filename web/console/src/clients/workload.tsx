@@ -1,7 +1,7 @@
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, invalid, Lines } from "../ui/form";
 import { Note } from "../ui/state";
-import type { Client } from "./clients";
+import type { Client } from "./client";
 
 function conditions(lines: string[]): Record<string, string> {
 	return Object.fromEntries(

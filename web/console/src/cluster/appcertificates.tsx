@@ -1,7 +1,8 @@
 import { Archive, Download, FilePlus, Globe } from "lucide-react";
 import { api, call, must, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Snippet } from "../ui/copy";
 import { saveAs } from "../ui/file";
 import { Check, Field, Lines, Select } from "../ui/form";

@@ -2,7 +2,8 @@ import { ArrowDownToLine, ArrowUpToLine, Check, Crown, ShieldX, Unplug } from "l
 import { call, must, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
 import { ClusterCard, Role, useCluster } from "../overview/cluster";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Snippet } from "../ui/copy";
 import { Field } from "../ui/form";
 import { Facts } from "../ui/sheet";

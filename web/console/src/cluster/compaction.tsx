@@ -1,7 +1,8 @@
 import { Eraser, Trash2 } from "lucide-react";
 import { call, must, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Note } from "../ui/state";
 import { bytes, exactly } from "../ui/time";
 

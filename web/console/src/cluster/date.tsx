@@ -2,7 +2,8 @@ import { Check } from "lucide-react";
 import { base } from "../api/base";
 import { call, must, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Note } from "../ui/state";
 import { exactly } from "../ui/time";
 

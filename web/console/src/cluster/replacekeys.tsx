@@ -1,7 +1,8 @@
 import { KeyRound, X } from "lucide-react";
 import { useState } from "react";
 import { api, call, must } from "../api/client";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Snippet } from "../ui/copy";
 import { Check } from "../ui/form";
 import { Loaded, Note } from "../ui/state";

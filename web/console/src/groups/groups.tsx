@@ -1,26 +1,17 @@
 import { Plus, Trash2 } from "lucide-react";
-import { api, call, must, type Schemas } from "../api/client";
+import { api, call, must } from "../api/client";
 import { allowing, useMay } from "../api/may";
-import { groupSource, roleSource } from "../api/sources";
+import { roleSource } from "../api/sources";
 import { MarkedName, onlyLocal } from "../sites/origin";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { useAddress } from "../ui/address";
 import { eachRow, listed } from "../ui/bulk";
 import { Field, Form } from "../ui/form";
 import { List } from "../ui/list";
-import { Picker } from "../ui/picker";
 import { Sheet } from "../ui/sheet";
 import { Badges, Empty } from "../ui/state";
-import { count } from "../ui/time";
+import { type Group, membersOf, deleteGroup, Parents } from "./group";
 import { GroupPage } from "./page";
-
-export type Group = Schemas["Group"];
-
-const mostCounted = 10_000;
-
-export const membersOf = ({ member_count: n }: Group) => `${count.format(n)}${n >= mostCounted ? "+" : ""}`;
-
-export const deleteGroup = ({ id }: Group) => must(call.DELETE("/api/v1/admin/groups/{id}", { params: { path: { id } } }));
 
 const deletable = (groups: Group[]) => allowing(onlyLocal(groups), "delete_group");
 
@@ -101,7 +92,3 @@ function NewGroup({ close }: { close: () => void }) {
 		</Sheet>
 	);
 }
-
-export const Parents = ({ group }: { group?: Group }) => (
-	<Picker legend="Parent groups" name="parents" source={groupSource} chosen={group?.parents} except={group?.name} hint="This group's members also become members of each parent group." />
-);

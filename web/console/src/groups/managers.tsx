@@ -4,7 +4,8 @@ import { Link } from "wouter";
 import { api, call, must, type Schemas } from "../api/client";
 import { allows, useMay } from "../api/may";
 import { groupSource } from "../api/sources";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Secret } from "../ui/copy";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, Field } from "../ui/form";
@@ -13,7 +14,7 @@ import { Picker } from "../ui/picker";
 import { Loaded, Note, Receipt } from "../ui/state";
 import { counted, exactly, localTime } from "../ui/time";
 import { Lifetime, PrintButton, QRCode, TypedCode } from "../users/links";
-import type { Group } from "./groups";
+import type { Group } from "./group";
 
 type Invitation = Schemas["GroupInvitation"];
 type Say = (outcome: ReactNode) => null;

@@ -5,7 +5,8 @@ import { api, call, must } from "../api/client";
 import { allows } from "../api/may";
 import { localUserSource } from "../api/sources";
 import { Origin } from "../sites/origin";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { inBatches, listed } from "../ui/bulk";
 import { Field } from "../ui/form";
 import { useTyped } from "../ui/later";
@@ -14,8 +15,9 @@ import { Picker } from "../ui/picker";
 import { Loaded, Note, Receipt } from "../ui/state";
 import { count, counted } from "../ui/time";
 import { termsOf } from "../users/memberships";
-import { State, type User, nameOf } from "../users/users";
-import type { Group } from "./groups";
+import { State } from "../users/state";
+import { type User, nameOf } from "../users/user";
+import type { Group } from "./group";
 
 const movedEnds = (members?: number) => (members ? ` The end date changed for ${counted(members, "member")}.` : "");
 

@@ -15,7 +15,7 @@ import { Picker } from "../ui/picker";
 import { Loaded } from "../ui/state";
 import { count } from "../ui/time";
 import { Applications } from "../users/applications";
-import { type Group, Parents, deleteGroup, membersOf } from "./groups";
+import { type Group, Parents, deleteGroup, membersOf } from "./group";
 import { Managers } from "./managers";
 import { Members } from "./members";
 

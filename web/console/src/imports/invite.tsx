@@ -1,6 +1,6 @@
 import { Link2 } from "lucide-react";
 import { call, must, patiently, type Schemas } from "../api/client";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { Note, Trouble } from "../ui/state";
 import { Lifetime, LinkTable } from "../users/links";
 

@@ -1,7 +1,8 @@
 import { Ban, CalendarPlus, Siren } from "lucide-react";
 import { call, must, type Schemas } from "../api/client";
 import { forget } from "../api/session";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Secret } from "../ui/copy";
 import { Field } from "../ui/form";
 import { Card } from "../ui/page";

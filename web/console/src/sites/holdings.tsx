@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Download } from "lucide-react";
 import { call, must } from "../api/client";
 import { useMay } from "../api/may";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { Note } from "../ui/state";
 import type { Site } from "./attention";
 import { saveSiteFile } from "./files";

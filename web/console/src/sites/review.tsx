@@ -3,7 +3,8 @@ import { UserCheck } from "lucide-react";
 import { Link } from "wouter";
 import { call, must } from "../api/client";
 import { useMay } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Card } from "../ui/page";
 import { Badge, Note } from "../ui/state";
 

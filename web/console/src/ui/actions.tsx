@@ -1,22 +1,10 @@
 import { useMutation } from "@tanstack/react-query";
-import type { LucideIcon } from "lucide-react";
-import { type ReactNode, useState } from "react";
+import { useState } from "react";
 import { PersonLoses, type Planned, WhoLoses } from "../api/loss";
+import type { Action } from "./action";
 import { Entered } from "./form";
 import { type Menu, MenuChoices, choicesOf } from "./menu";
 import { Trouble } from "./state";
-
-export interface Action {
-	label: string;
-	icon: LucideIcon;
-	danger?: boolean;
-	question?: ReactNode; // that is asked before; it names what is concerned
-	consequences?: string[]; // for one person, listed after those that the server previews
-	fields?: ReactNode; // that are filled in with the answer
-	// loss is the change as the server previews it. A function is asked again whenever a field changes.
-	loss?: Planned | ((entered: Entered) => Planned | undefined);
-	run: (entered: Entered) => Promise<ReactNode>; // returns what to say afterwards
-}
 
 // Question asks before an action, and shows who would lose access by it.
 function Question({ action: { question, fields, loss, consequences } }: { action: Action }) {

@@ -3,7 +3,8 @@ import { ArrowDown, ArrowUp, ChevronLeft, ChevronRight, Search } from "lucide-re
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { Link } from "wouter";
 import { patiently } from "../api/client";
-import { type Action, Actions } from "./actions";
+import type { Action } from "./action";
+import { Actions } from "./actions";
 import { useAddress } from "./address";
 import { useLater } from "./later";
 import { type Source, Suggest } from "./picker";

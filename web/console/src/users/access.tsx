@@ -13,7 +13,7 @@ import { Badges, Loaded, Receipt } from "../ui/state";
 import { Time } from "../ui/time";
 import { Applications, ClientLink } from "./applications";
 import { Memberships } from "./memberships";
-import { type User, nameOf } from "./users";
+import { type User, nameOf } from "./user";
 
 export function UserAccess({ user }: { user: Editable<User> }) {
 	const may = useMay();

@@ -4,14 +4,13 @@ import { allowing } from "../api/may";
 import { groupSource, roleSource } from "../api/sources";
 import { changeManyMembers } from "../groups/members";
 import { onlyLocal } from "../sites/origin";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { eachRow, listed } from "../ui/bulk";
 import type { Entered } from "../ui/form";
 import { Picker } from "../ui/picker";
 import { verifyAction } from "./addresses";
-import { inviteAction, isNewcomer } from "./links";
-import { readUser } from "./page";
-import { type User, isLockedDown, nameOf } from "./users";
+import { inviteAction } from "./links";
+import { readUser, isNewcomer, type User, isLockedDown, nameOf } from "./user";
 
 export const pathOf = ({ id }: User) => ({ params: { path: { id } } });
 export const setActive = (user: User, active: boolean) => must(call.PATCH("/api/v1/admin/users/{id}", { ...pathOf(user), body: { is_active: active } }));

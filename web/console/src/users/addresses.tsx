@@ -1,9 +1,9 @@
 import { MailCheck } from "lucide-react";
 import { call, must } from "../api/client";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { eachRow, listed } from "../ui/bulk";
 import { counted } from "../ui/time";
-import type { User } from "./users";
+import type { User } from "./user";
 
 // verifyAction marks email addresses as verified. It leaves out people who registered themselves, because anybody can register with
 // any address.

@@ -1,12 +1,12 @@
 import { Ban, Ticket, UserCheck } from "lucide-react";
 import { call, must } from "../api/client";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { Secret } from "../ui/copy";
 import { Field } from "../ui/form";
 import { Note, Receipt } from "../ui/state";
 import { exactly } from "../ui/time";
 import { UnconfirmedApplications, UnconfirmedDevices } from "./unconfirmed";
-import { type User, nameOf } from "./users";
+import { type User, nameOf } from "./user";
 
 // These actions exist only at a site.
 

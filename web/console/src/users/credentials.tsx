@@ -4,7 +4,8 @@ import { allows, useMay } from "../api/may";
 import { APIKeys } from "../apikeys/apikeys";
 import { DevicePasswords } from "../apikeys/devicepasswords";
 import { AllCredentials } from "../apikeys/made";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Secret } from "../ui/copy";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, Select } from "../ui/form";
@@ -15,7 +16,7 @@ import { SSHCredentials } from "./ssh";
 import { SetupCodeNote, setupCodeAction } from "./block";
 import { oneTimeCodeAction } from "./helpdesk";
 import { linkAction } from "./links";
-import { type User, directoryOf, nameOf } from "./users";
+import { type User, directoryOf, nameOf } from "./user";
 
 export const Temporary = ({ checked }: { checked?: boolean }) => (
 	<Check label="The person must choose another password at sign-in" name="must_change_password" defaultChecked={checked} />

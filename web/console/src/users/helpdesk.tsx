@@ -1,14 +1,14 @@
 import { DoorOpen, Lock, Ticket } from "lucide-react";
 import { api, call, must, type Schemas } from "../api/client";
 import { partyName } from "../apikeys/made";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { Secret } from "../ui/copy";
 import { Select } from "../ui/form";
 import { Facts } from "../ui/sheet";
 import { Loaded, Note, Receipt } from "../ui/state";
 import { counted, duration, exactly } from "../ui/time";
 import { UnconfirmedApplications, UnconfirmedDevices } from "./unconfirmed";
-import { type User, nameOf } from "./users";
+import { type User, nameOf } from "./user";
 
 const pathOf = ({ id }: User) => ({ params: { path: { id } } });
 const lifetimes = [1, 4, 24].map((hours): [string, string] => [String(hours * 3600), duration(hours * 3600)]);

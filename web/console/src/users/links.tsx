@@ -3,21 +3,19 @@ import type { ReactNode } from "react";
 import { createPortal } from "react-dom";
 import { api, call, must, type Schemas } from "../api/client";
 import { useMail } from "../api/may";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { eachRow, listed } from "../ui/bulk";
 import { Secret, Snippet } from "../ui/copy";
 import { Check, type Entered, Select } from "../ui/form";
 import { Note } from "../ui/state";
 import { counted, duration, exactly } from "../ui/time";
-import { type User, nameOf } from "./users";
+import { type User, nameOf, isNewcomer } from "./user";
 
 // Issued is a link with the person whom it is for.
 export type Issued = Schemas["SetupLink"] & { user: User };
 
 const hour = 3600;
 const lifetimes = [1, 24, 7 * 24, 30 * 24].map((hours): [string, string] => [String(hours * hour), duration(hours * hour)]);
-
-export const isNewcomer = (user: User) => Boolean(user.no_password) && !user.last_login && !user.owner?.startsWith("ldap:");
 
 export async function issueLink(user: User, entered?: Entered): Promise<Issued> {
 	const body = { expires_in: entered?.number("expires_in"), send_email: entered?.checked("send_email") && user.email !== "" };

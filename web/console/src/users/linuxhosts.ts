@@ -1,6 +1,6 @@
 import { api } from "../api/client";
 import { useMay } from "../api/may";
-import type { User } from "./users";
+import type { User } from "./user";
 
 // useLinuxHosts tells whether Linux hosts may be set up. It says yes if it can't see all applications.
 export function useLinuxHosts(user: User): boolean {

@@ -7,7 +7,7 @@ import { type Entered, Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
 import { Receipt } from "../ui/state";
 import { exactly, localTime } from "../ui/time";
-import type { User } from "./users";
+import type { User } from "./user";
 
 type Membership = Schemas["Membership"];
 

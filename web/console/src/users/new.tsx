@@ -11,7 +11,7 @@ import { Note, Trouble } from "../ui/state";
 import { Expiry, Temporary } from "./credentials";
 import { useGeneratedPassword } from "./generatedpassword";
 import { IssuedLink, issueLink } from "./links";
-import { type User, nameOf } from "./users";
+import { type User, nameOf } from "./user";
 
 interface Made {
 	user: User;

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { Fragment } from "react";
-import { call, must, versioned } from "../api/client";
+import { call, must } from "../api/client";
 import { confirmLoss } from "../api/loss";
 import { allows, useMay } from "../api/may";
 import { History } from "../audit/history";
@@ -16,10 +16,9 @@ import { Credentials } from "./credentials";
 import { Profile } from "./profile";
 import { UserSessions } from "./sessions";
 import { UserActions } from "./situations";
+import { State } from "./state";
 import { Summary } from "./summary";
-import { State, type User, isLockedDown, nameOf } from "./users";
-
-export const readUser = (id: string) => versioned(call.GET("/api/v1/admin/users/{id}", { params: { path: { id } } }));
+import { type User, isLockedDown, nameOf, readUser } from "./user";
 
 // The fields whose change can take access away.
 const decideAccess = ["roles", "groups", "is_superuser", "expires_at"];

@@ -1,13 +1,14 @@
 import { SquareTerminal } from "lucide-react";
 import { call, must } from "../api/client";
 import { allows } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Field } from "../ui/form";
 import { Card } from "../ui/page";
 import { Facts } from "../ui/sheet";
 import { Receipt } from "../ui/state";
 import { useLinuxHosts } from "./linuxhosts";
-import type { User } from "./users";
+import type { User } from "./user";
 
 const changeAction = (user: User): Action => ({
 	label: "Change name, UID or GID",

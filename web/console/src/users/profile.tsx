@@ -8,7 +8,7 @@ import { Facts } from "../ui/sheet";
 import { Badges } from "../ui/state";
 import { exactly } from "../ui/time";
 import { UserPosix } from "./posix";
-import type { User } from "./users";
+import type { User } from "./user";
 
 const read = (entered: Entered) => ({
 	first_name: entered.text("first_name"),

@@ -4,7 +4,7 @@ import { api, call, must, type Schemas } from "../api/client";
 import { allows } from "../api/may";
 import { EndedRenewals } from "../cluster/endedrenewals";
 import { useUserSites } from "../sites/readiness";
-import type { Action } from "../ui/actions";
+import type { Action } from "../ui/action";
 import { Check, FieldGroup } from "../ui/form";
 import { Facts } from "../ui/sheet";
 import { Loaded, Note, Receipt } from "../ui/state";
@@ -13,7 +13,7 @@ import { pathOf } from "./actions";
 import { SetupCodeNote } from "./block";
 import { titleOf } from "./helpdesk";
 import { LinkWhileValid } from "./links";
-import { type User, directoryOf, nameOf } from "./users";
+import { type User, directoryOf, nameOf } from "./user";
 
 type Credential = Schemas["Credential"];
 

@@ -5,7 +5,7 @@ import { device } from "../ui/device";
 import { Card } from "../ui/page";
 import { Loaded } from "../ui/state";
 import { Time, count } from "../ui/time";
-import type { User } from "./users";
+import type { User } from "./user";
 
 export function UserSessions({ user }: { user: User }) {
 	const query = api.useQuery("get", "/api/v1/admin/users/{id}/sessions", { params: { path: { id: user.id }, query: { per_page: 50, browsers: "all" } } });

@@ -4,7 +4,8 @@ import { allows } from "../api/may";
 import { AfterLockDown } from "../apikeys/made";
 import { EndedRenewals } from "../cluster/endedrenewals";
 import { useSite } from "../sites/origin";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Field } from "../ui/form";
 import type { Choice, Menu } from "../ui/menu";
 import { Note, Receipt } from "../ui/state";
@@ -13,10 +14,10 @@ import { deleteUser, endSessions, pathOf, setActive } from "./actions";
 import { blockAction, liftAction, setupCodeAction } from "./block";
 import { canSignIn, setPasswordAction } from "./credentials";
 import { lockAction, offboardAction, oneTimeCodeAction } from "./helpdesk";
-import { isNewcomer, linkAction, linkBeforeCodeAction } from "./links";
+import { linkAction, linkBeforeCodeAction } from "./links";
 import { lostDeviceAction, recoverAction, useCredentials } from "./recovery";
 import { UnconfirmedApplications, UnconfirmedDevices } from "./unconfirmed";
-import { type User, directoryOf, isLocked, isLockedDown, nameOf } from "./users";
+import { isNewcomer, type User, directoryOf, isLocked, isLockedDown, nameOf } from "./user";
 
 // UserActions are the two buttons on a person's page. An account that is stopped also has a button that undoes this.
 export function UserActions({ user, close }: { user: User; close: () => void }) {

@@ -1,7 +1,8 @@
 import { Ban, Trash2 } from "lucide-react";
 import { api, call, must, type Schemas } from "../api/client";
 import { allows } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { Select } from "../ui/form";
 import { Card } from "../ui/page";
 import { Loaded, Receipt } from "../ui/state";

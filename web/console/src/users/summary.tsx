@@ -9,7 +9,7 @@ import { Time, exactly } from "../ui/time";
 import { pathOf } from "./actions";
 import { titleOf } from "./helpdesk";
 import { useCredentials } from "./recovery";
-import { type User, directoryOf } from "./users";
+import { type User, directoryOf } from "./user";
 
 // Summary answers the first questions of a call to the help desk.
 export function Summary({ user }: { user: User }) {

@@ -1,23 +1,20 @@
 import { UserPlus } from "lucide-react";
 import { Link } from "wouter";
-import { api, call, must, type Schemas } from "../api/client";
+import { api, call, must } from "../api/client";
 import { useMay } from "../api/may";
 import { groupSource, roleSource } from "../api/sources";
 import { MarkedName } from "../sites/origin";
 import { useAddress } from "../ui/address";
 import { Face } from "../ui/face";
 import { type Column, List } from "../ui/list";
-import { Badge, Badges, Empty } from "../ui/state";
+import { Badges, Empty } from "../ui/state";
 import { Time } from "../ui/time";
 import { bulkActions } from "./actions";
 import { ExportPeople } from "./export";
-import { isNewcomer } from "./links";
 import { NewUser } from "./new";
 import { UserPage } from "./page";
-
-export type User = Schemas["User"];
-
-export const nameOf = (user: User) => user.display_name || user.full_name || user.username;
+import { State } from "./state";
+import { type User, nameOf } from "./user";
 
 const states: Record<string, object> = {
 	active: { has_access: true },
@@ -124,42 +121,4 @@ function UserList({ close }: { close: () => void }) {
 			{address.get("open") === "new" && may("write:users") && <NewUser close={close} />}
 		</>
 	);
-}
-
-export const isLocked = (user: User) => Boolean(user.locked_until && Date.parse(user.locked_until) > Date.now());
-
-export const isLockedDown = (user: User) => user.hold === "locked_down";
-
-// directoryOf names the LDAP directory that checks the password, if one does.
-export const directoryOf = (user: User) => user.owner?.match(/^ldap:(.*)/)?.[1];
-
-export function State({ user }: { user: User }) {
-	if (user.blocked) {
-		return <Badge tone="bad">Blocked</Badge>;
-	}
-	if (!user.is_active) {
-		return <Badge tone="bad">{isLockedDown(user) ? "Locked down" : "Disabled"}</Badge>;
-	}
-	if (user.suspended_by?.length) {
-		return <Badge tone="bad">Suspended</Badge>;
-	}
-	if (user.no_access === "provider_withdrawn" || user.no_access === "owner_withdrawn") {
-		return <Badge tone="bad">No enabled provider</Badge>;
-	}
-	if (user.left_directory) {
-		return <Badge tone="bad">Left the directory</Badge>;
-	}
-	if (user.expires_at && Date.parse(user.expires_at) <= Date.now()) {
-		return <Badge tone="bad">Expired</Badge>;
-	}
-	if (isLocked(user)) {
-		return <Badge tone="warn">Locked</Badge>;
-	}
-	if (user.setup_link_delivery) {
-		return <Badge tone="warn">{user.setup_link_delivery === "failed" ? "Email failed" : "Email queued"}</Badge>;
-	}
-	if (isNewcomer(user)) {
-		return user.setup_link_expires_at ? <Badge tone="accent">Invited</Badge> : "No password";
-	}
-	return "Active";
 }

@@ -2,7 +2,7 @@ import { Link } from "wouter";
 import { base } from "../api/base";
 import { api } from "../api/client";
 import { Empty, Loaded } from "../ui/state";
-import { Delivery } from "./webhooks";
+import { Delivery } from "./delivery";
 
 // Receivers are services that manage their streams themselves, by the Shared Signals Framework.
 export function Receivers() {

@@ -3,15 +3,17 @@ import { useState } from "react";
 import { base } from "../api/base";
 import { api, call, must, type Schemas, versioned } from "../api/client";
 import { useMay } from "../api/may";
-import { type Action, Actions } from "../ui/actions";
+import type { Action } from "../ui/action";
+import { Actions } from "../ui/actions";
 import { useAddress } from "../ui/address";
 import { Secret } from "../ui/copy";
 import { EditForm, type Versioned } from "../ui/edit";
 import { type Entered, Field, Form, Lines, Select } from "../ui/form";
 import { List } from "../ui/list";
 import { Facts, Sheet } from "../ui/sheet";
-import { Badge, Empty, Loaded, Note } from "../ui/state";
+import { Empty, Loaded, Note } from "../ui/state";
 import { exactly } from "../ui/time";
+import { Delivery } from "./delivery";
 import { Receivers } from "./receivers";
 
 type Webhook = Schemas["Webhook"];
@@ -68,16 +70,6 @@ export function Webhooks() {
 
 const nameOf = (hook: Webhook) => hook.title || new URL(hook.url).host || hook.url;
 const isSyslog = (hook: Webhook) => hook.url.startsWith("syslog");
-
-const halted: Record<string, string> = { paused: "Paused", behind: "Stopped", off: "Off" };
-
-// Delivery says whether a receiver gets its events.
-export function Delivery({ of }: { of: { state: string; failing_since?: string } }) {
-	if (of.state !== "active") {
-		return <Badge tone={of.state === "behind" ? "bad" : "plain"}>{halted[of.state] ?? of.state}</Badge>;
-	}
-	return of.failing_since ? <Badge tone="bad">Failing</Badge> : "Active";
-}
 
 // read returns what the form says about the webhook.
 const read = (entered: Entered) => ({ url: entered.text("url"), title: entered.text("title"), events: entered.words("events") });

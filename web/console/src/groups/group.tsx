@@ -1,0 +1,16 @@
+import { call, must, type Schemas } from "../api/client";
+import { groupSource } from "../api/sources";
+import { Picker } from "../ui/picker";
+import { count } from "../ui/time";
+
+export type Group = Schemas["Group"];
+
+const mostCounted = 10_000;
+
+export const membersOf = ({ member_count: n }: Group) => `${count.format(n)}${n >= mostCounted ? "+" : ""}`;
+
+export const deleteGroup = ({ id }: Group) => must(call.DELETE("/api/v1/admin/groups/{id}", { params: { path: { id } } }));
+
+export const Parents = ({ group }: { group?: Group }) => (
+	<Picker legend="Parent groups" name="parents" source={groupSource} chosen={group?.parents} except={group?.name} hint="This group's members also become members of each parent group." />
+);

@@ -1,0 +1,16 @@
+import { type Schemas, call, versioned } from "../api/client";
+
+export type User = Schemas["User"];
+
+export const nameOf = (user: User) => user.display_name || user.full_name || user.username;
+
+export const isLocked = (user: User) => Boolean(user.locked_until && Date.parse(user.locked_until) > Date.now());
+
+export const isLockedDown = (user: User) => user.hold === "locked_down";
+
+// directoryOf names the LDAP directory that checks the password, if one does.
+export const directoryOf = (user: User) => user.owner?.match(/^ldap:(.*)/)?.[1];
+
+export const isNewcomer = (user: User) => Boolean(user.no_password) && !user.last_login && !user.owner?.startsWith("ldap:");
+
+export const readUser = (id: string) => versioned(call.GET("/api/v1/admin/users/{id}", { params: { path: { id } } }));
