@@ -43,6 +43,7 @@ serve. The backup is deleted after twice KEYSTONE_COMPACT_EVERY_DAYS, or by "key
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "These steps restore the data of %s. All later changes are lost, so note whose access you have\n"+
 			"removed since then. Everybody must sign in again, and API keys and device passwords are suspended until you resume them.\n"+
+			"Later changes of the mail server, the backup schedule, the trusted authorities and the branding are lost too.\n"+
 			"Nothing has been changed yet. Keep this text, because the previous release can't print it.\n\n", at.Format(time.RFC3339))
 		printUndoSteps(cmd, c, name)
 		return nil
@@ -91,10 +92,41 @@ func printUndoSteps(cmd *cobra.Command, c config.Config, name string) {
 	step("Install the previous release on this machine. Releases before 0.6.0 can't open the backup.")
 	step("Restore the backup with that release:", "keystone restore "+word(filepath.Join(kept, backup.BeforeUpgradeFile))+flags)
 	step("Start Keystone on this machine, and follow the advice that the restore has printed.")
-	if len(cluster.RecordedMembers(data)) > 1 {
-		step("On each other machine, delete the new data. Adapt the paths if its data folder differs:", "rm -r "+files)
-		step("If a node there has keystone_join, make sure that it lists " + c.Node.Advertise + ". Install the previous release, and start Keystone.")
+	if commands, err := settingsChangedSince(cmd, data, name); err != nil {
+		step(fmt.Sprintf("Repeat your later changes of settings. They can't be listed here (%v), so save the output of keystone settings show before you begin.", err))
+	} else if len(commands) > 0 {
+		step("Repeat the changes of settings that the restore has undone:", append([]string{"keystone health --wait 1m --data " + word(data)}, commands...)...)
 	}
+	members := cluster.RecordedMembers(data)
+	if len(members) <= 1 {
+		return
+	}
+	step("On each other machine, delete the new data. Adapt the paths if its folders differ:", "rm -r "+files)
+	step("Install the previous release on those machines.")
+	switch {
+	case len(c.Node.Initial) > 0: // that list names the restored node
+		step("Start Keystone there.")
+	case c.File == "":
+		step("Start Keystone there with --join " + c.Node.Advertise + ".")
+	default:
+		step("Tell each of those nodes where to find the restored one:", rejoinCommands(c, members)...)
+		step("Start Keystone there.")
+	}
+}
+
+// rejoinCommands put all members into keystone_join, which so far lists only the nodes that existed when the machine was set up.
+func rejoinCommands(c config.Config, members []cluster.Member) (commands []string) {
+	var addresses []string
+	for _, m := range members {
+		addresses = append(addresses, m.Address)
+	}
+	for _, m := range members {
+		if m.Name != c.Node.Name {
+			commands = append(commands, fmt.Sprintf("keystone cluster renumber --nodes %s --own %s --config %s   # on %s",
+				word(strings.Join(addresses, ",")), word(m.Address), word(c.File), m.Name))
+		}
+	}
+	return commands
 }
 
 // tellUpgradeBackups says where the way back to the previous release begins.

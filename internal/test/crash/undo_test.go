@@ -35,6 +35,8 @@ func TestUpgradeIsUndoneByPrintedSteps(t *testing.T) {
 	}
 	awaitAgreement(t, all[0], fsm.Version())
 	all[0].hire("after")
+	all[0].shell(next, "keystone settings set ACCESS_TOKEN_EXPIRE_MINUTES=7 --data "+all[0].folder)
+	awaitAgreement(t, all[0], fsm.Version())
 
 	printed := all[0].shell(next, "keystone cluster status --data "+all[0].folder)
 	holder := slices.IndexFunc(all, func(p *process) bool { return strings.Contains(printed, `"`+p.name+`" has a backup`) })
@@ -47,9 +49,13 @@ func TestUpgradeIsUndoneByPrintedSteps(t *testing.T) {
 	}
 	printed = first.shell(next, "keystone upgrade undo --name "+first.name+" --cluster "+first.peer+" --data "+first.folder)
 	here, elsewhere, _ := strings.Cut(printed, "On each other machine")
-	first.shell(old, commandsIn(here))
+	stopped, running, _ := strings.Cut(here, "Start Keystone on this machine")
+	first.shell(old, commandsIn(stopped))
 	first.start(old)
-	first.ready()
+	first.shell(old, commandsIn(running))
+	if shown := first.shell(old, "keystone settings show ACCESS_TOKEN_EXPIRE_MINUTES --json --data "+first.folder); !regexp.MustCompile(`"value": ?"7"`).MatchString(shown) {
+		t.Errorf("the setting is lost: %s\n%s", shown, printed)
+	}
 	for _, p := range slices.Delete(slices.Clone(all), holder, holder+1) {
 		p.shell(old, strings.ReplaceAll(commandsIn(elsewhere), first.folder, p.folder))
 		p.start(old)
