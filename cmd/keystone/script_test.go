@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"net"
 	"os"
@@ -31,11 +32,16 @@ func TestMain(m *testing.M) {
 // takes it.
 const within = 3 * time.Minute
 
+var routines = flag.String("routines", "testdata", "the folder with the scripts and the story; see internal/test/release/routines.sh")
+
+var continueScripts = flag.Bool("continue", false, "go on after a line of a script has failed")
+
 // TestScript runs the command line as a person would; see testdata/script.
 func TestScript(t *testing.T) {
 	need.FullRun(t, "starts nodes")
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata/script",
+		Dir:             filepath.Join(*routines, "script"),
+		ContinueOnError: *continueScripts,
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("KEYSTONE_ARGON2_MEMORY_KIB", "64")
 			e.Setenv("KEYSTONE_ARGON2_PASSES", "1")

@@ -86,8 +86,9 @@ func runStory(t *testing.T, first, next string) {
 		}
 	}
 	testscript.Run(t, testscript.Params{
-		Files: []string{joinChapters(t)},
-		Cmds:  commands,
+		Files:           []string{joinChapters(t)},
+		Cmds:            commands,
+		ContinueOnError: *continueScripts,
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("DATABASE", database)
 			e.Setenv("MOVED_DATABASE", movedDatabase)
@@ -100,7 +101,7 @@ func runStory(t *testing.T, first, next string) {
 
 // joinChapters writes the chapters as one script, with a roll call after each paragraph.
 func joinChapters(t *testing.T) string {
-	chapters, err := filepath.Glob("testdata/story/*.txtar")
+	chapters, err := filepath.Glob(filepath.Join(*routines, "story/*.txtar"))
 	if err != nil || len(chapters) == 0 {
 		t.Fatalf("the story has no chapters: %v", err)
 	}
