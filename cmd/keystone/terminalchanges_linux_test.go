@@ -102,7 +102,7 @@ var changesAtTerminal = []terminalChange{
 	{"client create wiki --redirect-uri https://wiki.example.test/callback", `Created the client wiki\.\n.*CLIENT_SECRET=`},
 	{"access explain mira wiki", `│ allowed +│ yes, after the user has set up a second factor `},
 	{"access explain ada wiki", `│ allowed +│ yes +│`},
-	{"client create billing", `Created the client billing\.\n.*│ secret `},
+	{"client create billing", `Created the client billing\.\nOIDC_CLIENT_ID=billing\nOIDC_CLIENT_SECRET=ksc_`},
 	{"client create wifi --radius --allowed-ip 127.0.0.1/32", `Created the RADIUS client wifi\.\n.*│ shared secret `},
 	{"client create servers --linux", `\Aservers was created\..*--output servers-setup\n.*client_secret: \S+`},
 	{"client update billing --name Billing", `Changed the client billing:\n  name: "billing" → "Billing"`},
