@@ -173,7 +173,9 @@ func (s statusPoller) receive(_ context.Context, _ caller, request reportRequest
 	for _, slow := range conduct.Slow {
 		r.SlowCallers = append(r.SlowCallers, SlowCaller{slow.Client, slow.Name, slow.Address, slow.Late, slow.Paused})
 	}
-	r.DiskFree, _ = freeBytes(n.disk.folder)
+	if free, known := freeBytes(n.disk.folder); known {
+		r.DiskFree = max(free, 1) // readers of every release take 0 for unknown
+	}
 	if n.config.OtherSettings != nil {
 		r.OtherSettings = n.config.OtherSettings()
 	}

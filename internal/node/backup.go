@@ -181,9 +181,9 @@ func (n *Node) keepBackups(ctx context.Context) {
 
 // spareRoom is how much may be written beside the data before this node would rather let another one lead.
 func (n *Node) spareRoom() uint64 {
-	free := n.cluster.Stats().DiskFree
-	if free == 0 {
-		return math.MaxUint64 // the system does not tell, or writing will
+	free, known := cluster.FreeBytes(n.folder.path)
+	if !known {
+		return math.MaxUint64
 	}
 	return free - min(free, n.config.MinFree)
 }
