@@ -139,11 +139,12 @@ func TestDoctorNoticesProxies(t *testing.T) {
 		headers []string
 		want    string
 	}{
-		"all is well":     {trusted, []string{"X-Forwarded-For", "198.51.100.%d"}, ""},
-		"untrusted":       {func(*httpapi.Config) {}, []string{"X-Forwarded-For", "198.51.100.%d"}, "proxy_untrusted 127.0.0.1"},
-		"a CDN":           {trusted, []string{"X-Forwarded-For", "198.51.100.%d, 203.0.113.1"}, "shared_address 203.0.113.1"},
-		"a silent tunnel": {trusted, []string{"X-Other", "%d"}, "shared_address 127.0.0.1"},
-		"both headers":    {trusted, []string{"X-Forwarded-For", "198.51.100.%d", "Forwarded", "for=203.0.113.%d"}, "proxy_passes_forwarded"},
+		"all is well":       {trusted, []string{"X-Forwarded-For", "198.51.100.%d"}, ""},
+		"untrusted":         {func(*httpapi.Config) {}, []string{"X-Forwarded-For", "198.51.100.%d"}, "proxy_untrusted 127.0.0.1"},
+		"trusted afterward": {func(*httpapi.Config) {}, []string{"X-Forwarded-For", "198.51.100.%d"}, ""},
+		"a CDN":             {trusted, []string{"X-Forwarded-For", "198.51.100.%d, 203.0.113.1"}, "shared_address 203.0.113.1"},
+		"a silent tunnel":   {trusted, []string{"X-Other", "%d"}, "shared_address 127.0.0.1"},
+		"both headers":      {trusted, []string{"X-Forwarded-For", "198.51.100.%d", "Forwarded", "for=203.0.113.%d"}, "proxy_passes_forwarded"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStack(t, c.trust)
@@ -164,6 +165,9 @@ func TestDoctorNoticesProxies(t *testing.T) {
 					signIn = signIn.adding(h[0], fmt.Sprintf(h[1], i))
 				}
 				get[api.TokenResponse](s, signIn)
+			}
+			if name == "trusted afterward" {
+				s.operate(patch("/admin/settings", `{"settings":{"KEYSTONE_TRUSTED_PROXIES":"127.0.0.1"}}`))
 			}
 			var got []string
 			for _, f := range get[api.Checkup](s, fetch("/admin/doctor").as(s.admin.AccessToken)).Findings {

@@ -19,6 +19,7 @@ type proxyWatch struct {
 type watchedSignIn struct {
 	at      time.Time
 	from    netip.Addr // not valid if the headers of a trusted proxy contradict each other
+	trusted bool       // that address was a trusted proxy
 	relayed bool       // a header names another visitor, for whom that address asks
 }
 
@@ -56,7 +57,7 @@ func (x *Exchange) watchProxy() {
 	if x.Operator {
 		return
 	}
-	h, seen := &x.HTTP.Request.Header, watchedSignIn{at: x.start, from: x.from}
+	h, seen := &x.HTTP.Request.Header, watchedSignIn{at: x.start, from: x.from, trusted: x.server.trusts(x.from)}
 	first, _, _ := bytes.Cut(h.Peek("X-Forwarded-For"), []byte(","))
 	named := [][]byte{first}
 	for name := range bytes.FieldsSeq([]byte(visitorHeaders)) {
@@ -78,13 +79,14 @@ func (s *Server) ProxySigns() (signs ProxySigns) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for addr, at := range w.untrusted {
-		if time.Since(at) <= watchedFor {
+		if time.Since(at) <= watchedFor && !s.trusts(addr) {
 			signs.Untrusted = append(signs.Untrusted, addr.String())
 		}
 	}
 	recent, relayed := 0, 0
 	for _, seen := range w.signIns {
-		if time.Since(seen.at) > watchedFor {
+		isRemedied := !seen.trusted && s.trusts(seen.from)
+		if isRemedied || time.Since(seen.at) > watchedFor {
 			continue
 		}
 		recent++

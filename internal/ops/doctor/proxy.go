@@ -3,6 +3,7 @@ package doctor
 import (
 	"net/netip"
 	"net/url"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -77,6 +78,9 @@ func (e *examination) onlyAddress(r *store.Reader) []string {
 	r.WalkAudit(last, true, func(entry iam.AuditEntry) bool {
 		if looked++; looked > maxAuditEntries || e.now.Sub(entry.At.Std()) > day {
 			return false
+		}
+		if entry.Type == "settings.changed" && strings.Contains(entry.Target, "KEYSTONE_TRUSTED_PROXIES") {
+			return false // earlier addresses were found by other rules
 		}
 		isSignIn := entry.Type == "login.failed" || entry.Type == "browser.started" || entry.Type == "session.started" && !entry.Notes.Routine
 		if !isSignIn || entry.IP == "" || entry.Target == "" {
