@@ -55,7 +55,7 @@ func (e *examination) checkSafekeeping(standing safekeeping.Standing) {
 	}
 	e.reportEach(backupFailing, iam.ScopeAdminBackup, standing.Failures)
 	if standing.KitProblem != "" {
-		e.report(kitOutdated, standing.KitProblem)
+		e.reportKit(standing, kitOutdated, standing.KitProblem)
 	}
 	_, noBackup := e.found[backupMissing]
 	if noBackup && e.local.BackupEvery == 0 {
@@ -65,7 +65,7 @@ func (e *examination) checkSafekeeping(standing safekeeping.Standing) {
 		e.report(backupOutdated)
 	}
 	if standing.KitCreated.IsZero() {
-		e.report(kitMissing)
+		e.reportKit(standing, kitMissing)
 	}
 	switch age := e.now.Sub(standing.Copied); {
 	case standing.Copied.IsZero() || age < -time.Hour:
@@ -73,4 +73,12 @@ func (e *examination) checkSafekeeping(standing safekeeping.Standing) {
 	case age > copiedBackupAge:
 		e.report(backupNotCopied, " since "+date(standing.Copied))
 	}
+}
+
+// reportKit does not ring while a machine has a current kit, because a script may have fetched that kit from there.
+func (e *examination) reportKit(standing safekeeping.Standing, c code, values ...any) {
+	e.report(c, values...)
+	f := e.found[c]
+	f.Quiet = standing.HasLocalKit
+	e.found[c] = f
 }

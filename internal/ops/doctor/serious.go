@@ -34,7 +34,7 @@ var (
 	next         = urgency{severity: api.SeverityNext}
 )
 
-// IsSerious tells whether the finding rings the alarm. Only its code decides.
+// IsSerious tells whether the finding rings the alarm.
 func IsSerious(f api.Finding) bool {
-	return slices.ContainsFunc(texts, func(t text) bool { return t.code == code(f.Code) && t.urgency.rings })
+	return !f.Quiet && slices.ContainsFunc(texts, func(t text) bool { return t.code == code(f.Code) && t.urgency.rings })
 }

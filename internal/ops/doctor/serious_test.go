@@ -9,11 +9,19 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/ops/safekeeping"
 	"github.com/keystone-auth/keystone/internal/test/teststate"
 )
 
 func TestWhatRings(t *testing.T) {
 	s := teststate.New(t).Store
+	currentKit := safekeeping.Entry{At: iam.TimeOf(now), Fingerprint: "current"}
+	oldKit := safekeeping.Entry{At: iam.TimeOf(now), Fingerprint: "old"}
+	withKits := func(entries safekeeping.Entries) func(*patient) {
+		standing := safekeeping.Present{Fingerprint: "current"}.Judge(entries)
+		standing.Copied = now
+		return func(p *patient) { p.local.Safekeeping = func() safekeeping.Standing { return standing } }
+	}
 	for name, c := range map[string]struct {
 		want   code
 		change func(*patient)
@@ -41,6 +49,11 @@ func TestWhatRings(t *testing.T) {
 		"a disabled service's key has run out": {"", func(p *patient) {
 			p.putKey(iam.APIKey{Owner: p.putService(false), Service: true}, now.Add(-day))
 		}},
+		"no kit":                      {kitMissing, withKits(safekeeping.Entries{})},
+		"a script fetches the kit":    {"", withKits(safekeeping.Entries{safekeeping.LocalKit: currentKit})},
+		"a script fetches a new kit":  {"", withKits(safekeeping.Entries{safekeeping.Kit: oldKit, safekeeping.LocalKit: currentKit})},
+		"the fetched kit is outdated": {kitMissing, withKits(safekeeping.Entries{safekeeping.LocalKit: oldKit})},
+		"all kits are outdated":       {kitOutdated, withKits(safekeeping.Entries{safekeeping.Kit: oldKit, safekeeping.LocalKit: oldKit})},
 		"a single machine's URL is dead": {publicURLFails, func(p *patient) {
 			p.cluster.Nodes = p.cluster.Nodes[:1]
 			p.local.Alone = true

@@ -52,6 +52,7 @@ func OpensSchedule(kit, schedule []string) bool {
 type Standing struct {
 	KitCreated     time.Time
 	KitProblem     string
+	HasLocalKit    bool // a current kit was written to a machine's own disk
 	BackupOutdated bool
 	Downloaded     time.Time
 	Copied         time.Time // only a backup that is not outdated counts
@@ -63,6 +64,9 @@ func (p Present) Judge(entries Entries) (s Standing) {
 	if kit, found := entries[Kit]; found {
 		s.KitCreated = kit.At.Std()
 		s.KitProblem = p.KitProblem(kit)
+	}
+	if kit, found := entries[LocalKit]; found {
+		s.HasLocalKit = p.KitProblem(kit) == ""
 	}
 	if latest, found := entries[Backup]; found {
 		s.BackupOutdated = p.Outdates(latest)
