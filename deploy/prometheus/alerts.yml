@@ -1,6 +1,15 @@
 groups:
   - name: keystone
     rules:
+      - alert: KeystoneNeedsAttention
+        # A warning must last five minutes, because restarts and upgrades cause shorter ones.
+        expr: >-
+          max by (job, severity, code) (keystone_attention_findings{severity="critical"} > 0
+          or (keystone_attention_findings > 0 and keystone_attention_findings offset 4m > 0))
+        for: 1m
+        annotations:
+          summary: "Keystone needs attention. {{ $labels.code }}"
+          description: The alarm at /health/attention rings. Open the console, or run keystone doctor on each node.
       - alert: KeystoneNodeDown
         expr: up{job="keystone"} == 0
         for: 1m

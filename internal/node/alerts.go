@@ -42,6 +42,7 @@ func (n *Node) connectSelfCheck(c *httpapi.Config) {
 		AskOthers: s.askOthers,
 	})
 	c.Attention = s.watch.Attention
+	c.Registry.MustRegister(attentionCollector{watch: s.watch, showCodes: !n.config.MetricsToken.IsZero()})
 	c.Diagnostics = s.collectDiagnostics
 	c.Site.NeedsAttention = s.watch.NeedsAttention
 	n.selfCheck = s
@@ -51,6 +52,7 @@ func (n *Node) connectSelfCheck(c *httpapi.Config) {
 func (s *selfCheck) start(ctx context.Context) (end func()) {
 	cluster.Offer(s.node.cluster, alertsPath, func(context.Context, struct{}) ([]alerts.Report, error) { return s.watch.Own(), nil })
 	cluster.Offer(s.node.cluster, diagnosticsPath, s.ownDiagnostics)
+	cluster.Offer(s.node.cluster, metricsAccessPath, s.node.ownMetricsAccess)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan struct{})
 	go func() {

@@ -25,6 +25,7 @@ func (n *Node) localFacts() doctor.Local {
 	facts.Listeners = func() api.ClusterListeners { return n.clusterListeners(context.Background()) }
 	facts.Trial = n.isTrial()
 	facts.Hashing = n.hashingConditions
+	facts.MetricsAccess = n.metricsAccess
 	facts.TryPublicURL = n.tryPublicURL
 	facts.UntoldLogouts = n.outbox.Untold
 	if !c.TLS.Enabled() {
@@ -46,4 +47,18 @@ func (n *Node) localFacts() doctor.Local {
 	facts.TimeAhead = n.cluster.TimeAhead()
 	facts.PendingSettings, facts.SharedKey = n.agreement.pendingSteps(facts.Mail), !c.SharedKey.IsZero()
 	return facts
+}
+
+const metricsAccessPath = "/metrics-access"
+
+func (n *Node) ownMetricsAccess(context.Context, struct{}) ([]doctor.MetricsAccess, error) {
+	return []doctor.MetricsAccess{{Node: n.config.Name, HasToken: !n.config.MetricsToken.IsZero()}}, nil
+}
+
+// metricsAccess leaves out the nodes that don't answer, such as those of releases before 0.8.0.
+func (n *Node) metricsAccess() []doctor.MetricsAccess {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	all, _ := askAllNodes(ctx, n, metricsAccessPath, struct{}{}, n.ownMetricsAccess)
+	return all
 }

@@ -160,6 +160,11 @@ func (w *Watch) Attention(ctx context.Context) api.Attention {
 		}
 	default:
 	}
+	return w.LatestAttention()
+}
+
+// LatestAttention is the verdict of the latest examination.
+func (w *Watch) LatestAttention() api.Attention {
 	out := api.Attention{Status: api.AttentionNotNeeded, Time: w.config.Now().Std()}
 	switch s := w.current(); {
 	case s == nil:

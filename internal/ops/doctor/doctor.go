@@ -72,6 +72,8 @@ type Local struct {
 	Hashing func() map[string]secret.Condition
 	// TryPublicURL requests the public URL at the shared address, or for "" wherever its name leads. It may be nil.
 	TryPublicURL func(publicURL, shared string) error
+	// MetricsAccess asks all nodes, and may be nil.
+	MetricsAccess func() []MetricsAccess
 	// Listeners asks all nodes, and may be nil.
 	Listeners func() api.ClusterListeners
 	// RADIUSDrops returns by reason the addresses whose packets were dropped lately. It asks all nodes, and may be nil.
@@ -121,6 +123,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkHashing()
 	e.checkRADIUS(d.View.RADIUSClients())
 	e.checkOutdatedSecrets()
+	e.checkMetricsAccess()
 	e.checkListeners(len(d.View.RADIUSClients()) > 0)
 	kept := e.askSafekeeping()
 	meta, err := d.Store.Meta()

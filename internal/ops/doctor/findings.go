@@ -180,6 +180,7 @@ var warningTexts = []text{
 	reservedNameText, logoutFailingText, logoutMissedText,
 	hashingSlowText, hashingOverloadedText,
 	defaultAccountText,
+	metricsPublicText,
 	storedWorkloadKeysText,
 	directoryUnreachableText,
 	directoryPeopleMissingText,

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node"
@@ -18,10 +20,15 @@ import (
 const monitorToken = "token-of-the-monitor"
 
 // awaitMonitor waits until the URL for monitors answers with that status and text, and returns the answer.
-func awaitMonitor(t *testing.T, n *testcluster.Node, token string, status int, text string) (body string) {
+func awaitMonitor(t *testing.T, n *testcluster.Node, token string, status int, text string) string {
 	t.Helper()
-	testwait.Poll(t, "the URL for monitors", func() error {
-		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.Config().HTTP+"/health/attention", nil)
+	return awaitMonitoredPath(t, n, "/health/attention", token, status, text)
+}
+
+func awaitMonitoredPath(t *testing.T, n *testcluster.Node, path, token string, status int, text string) (body string) {
+	t.Helper()
+	testwait.Poll(t, path, func() error {
+		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.Config().HTTP+path, nil)
 		request.Header.Set("Authorization", "Bearer "+token)
 		response, err := http.DefaultClient.Do(request)
 		if err != nil {
@@ -47,6 +54,39 @@ func awaitEvents(t *testing.T, n *testcluster.Node, kind, target string, count i
 		}
 		return err
 	})
+}
+
+func TestPrometheusHearsTheAlarm(t *testing.T) {
+	testcluster.InParallel(t)
+	c := testcluster.StartProvider(t, func(c *node.Config) {
+		if c.Name == "node-1" {
+			c.MetricsToken = secret.NewText(monitorToken)
+		}
+	})
+	guarded := c.Nodes[0]
+	open := c.Nodes[1]
+	awaitGauge := func(n *testcluster.Node, sample string) string {
+		t.Helper()
+		return awaitMonitoredPath(t, n, "/metrics", monitorToken, 200, "keystone_attention_findings"+sample)
+	}
+	awaitGauge(guarded, `{code="unknown",severity="warning"} 1`)
+	ignoreFindings(t, guarded, "disk_low,backup_missing")
+	testwait.Until(t, "the doctor does not name the public metrics", func() bool {
+		checkup, _ := open.Operator().Doctor(t.Context())
+		return slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool {
+			return f.Code == "metrics_public" && slices.Equal(f.Subjects, []string{"node-2", "node-3"})
+		})
+	})
+	awaitMonitor(t, open, "", 200, `"ok"`)
+	awaitGauge(open, `{code="",severity="warning"} 0`)
+
+	c.Nodes[2].Stop()
+	awaitMonitor(t, guarded, monitorToken, 503, "node_down")
+	awaitGauge(guarded, `{code="node_down",severity="critical"} 1`)
+	awaitMonitor(t, open, "", 503, `"attention"`)
+	if body := awaitGauge(open, `{code="",severity="critical"} `); strings.Contains(body, "node_down") || strings.Contains(body, `severity="critical"} 0`) {
+		t.Errorf("a stranger must get the count without the code:\n%s", body)
+	}
 }
 
 func TestDeadNodeReachesPeople(t *testing.T) {
