@@ -170,7 +170,7 @@ func TestSearchFindsCommonTasks(t *testing.T) {
 		"groups claim":               "connect/web-and-mobile.html#the-groups-claim",
 		"grafana":                    "integrations/grafana.html",
 		"require MFA for everyone":   "people/factors.html#require-a-second-factor-for-a-role-or-for-everybody",
-		"firewall ports":             "start/install.html#firewall-ports",
+		"firewall ports":             "start/install.html#which-ports",
 		"replace failed node":        "run/recover.html#replace-a-failed-node",
 		"let's encrypt":              "run/certificates.html#lets-encrypt",
 		"invalid redirect_uri":       "run/troubleshoot.html#invalid-redirect-uri",
