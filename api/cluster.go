@@ -40,6 +40,8 @@ type Cluster struct {
 	SecretSettled bool `json:"secret_settled"`
 	// Present while Keystone waits for a confirmation of its date.
 	UnconfirmedDate *UnconfirmedDate `json:"unconfirmed_date,omitzero"`
+	// A log index after which the answering node's data has not changed, apart from the traces that reading a backup leaves. Absent if unknown.
+	UnchangedSince uint64 `json:"unchanged_since,omitempty"`
 }
 
 // HoldingNodes returns the names of the nodes that hold a newer command version back.

@@ -74,6 +74,8 @@ type Store struct {
 
 	users userIndex
 
+	unchangedSince atomic.Uint64 // see UnchangedSince
+
 	path string
 	mu   sync.RWMutex // held by every transaction for its whole life, and for writing while the file is replaced
 	db   atomic.Pointer[stateFile]
@@ -112,6 +114,7 @@ func newStore(path string, db *boltfile.File) (*Store, error) {
 
 // startFromFile publishes what the file holds as the whole state.
 func (s *Store) startFromFile() error {
+	s.unchangedSince.Store(0)
 	return s.viewFile(func(file *boltfile.Tx) error {
 		left, err := loadBacklog(file)
 		if err != nil {
@@ -314,6 +317,7 @@ func (s *Store) Update(fn func(*Tx) error) ([]Change, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.noteLastChange(tx)
 	s.publish(func(next *state) { next.active = tx.layers[0] })
 	s.names = tx.names
 	s.users.note(tx.changes)

@@ -46,6 +46,7 @@ func (c clusterView) Status(ctx context.Context) api.Cluster {
 	}
 	status.Stale, status.ReadOnly = !c.HasLease(), c.ReadOnly()
 	status.HoldsUpgrades = c.memory.Settings().HoldUpgrades
+	status.UnchangedSince = c.duties.Store.UnchangedSince()
 	status.SecretSettled = c.duties.SecretSettled()
 	status.UnconfirmedDate = unconfirmedDate(c.duties.Store, c.Now())
 	if e := c.memory.Epoch(); e.Number > 0 {
