@@ -1,0 +1,55 @@
+package tokens_test
+
+import (
+	"testing"
+
+	"github.com/keystone-auth/keystone/bench/limits"
+	"github.com/keystone-auth/keystone/internal/test/benchcluster"
+	"github.com/keystone-auth/keystone/internal/test/release"
+)
+
+const behindProxy = "KEYSTONE_TRUSTED_PROXIES=127.0.0.1"
+
+// costRow returns a row for a ratio of processor times with an upper bound.
+func costRow(target float64, name, request, against string) limits.Row {
+	return limits.Row{Name: name, What: "Processor time for " + request, Against: against, Unit: "×", Target: target}
+}
+
+// BenchmarkCallers compares the requests that SDKs, gateways and proxies send with the cheapest introspection.
+func BenchmarkCallers(b *testing.B) {
+	people := *crowd / 5
+	c := startCompany(benchcluster.Start(b, 1, behindProxy))
+	url := c.addWebsite(b)
+	tokens := c.signTokens(b, people)
+	cookies := c.proxied(b, url, "Cookie", c.FillCookies(people, website))
+	var bearers []string
+	for _, token := range tokens {
+		bearers = append(bearers, "Bearer "+token)
+	}
+	warm := c.warmChecks(b, tokens)
+	compare := func(target float64, name, request string, load benchcluster.Load) {
+		load.Crowd.Send(b, 4*connections) // for the TLS handshakes
+		benchcluster.CompareCosts(b, costRow(target, name, request, "a plain introspection"), load, warm)
+	}
+	compare(3, "caller-cookie", "a cookie, as the generated nginx file sends it", cookies)
+	compare(3, "caller-proxy-token", "a token, as the generated nginx file sends it", c.proxied(b, url, "Authorization", bearers))
+	compare(1.5, "caller-sdk", "one token from the Go SDK", c.sdkChecks(b, tokens))
+	inBody := "&client_id=" + c.service.ClientID + "&client_secret=" + c.service.ClientSecret
+	compare(1.5, "caller-body", "an introspection with credentials in the body", c.checks(b, tokens, inBody))
+}
+
+func BenchmarkCookiesBesideLastRelease(b *testing.B) {
+	people := *crowd / 5
+	visitors := func(cluster *benchcluster.Cluster) benchcluster.Load {
+		c := startCompany(cluster)
+		url := c.addWebsite(b)
+		c.FillSome(people, 0, website)
+		load := c.proxied(b, url, "Cookie", c.FillCookies(people, website))
+		load.Crowd.Send(b, 4*connections)
+		return load
+	}
+	ours := visitors(benchcluster.Start(b, 1, behindProxy))
+	theirs := visitors(benchcluster.StartProgram(b, release.Last().Program(b), 1, behindProxy))
+	row := costRow(0.85, "caller-cookie-release", "a cookie, as the generated nginx file sends it", "release "+release.Last().Version)
+	benchcluster.CompareCosts(b, row, ours, theirs)
+}

@@ -1,0 +1,57 @@
+package tokens_test
+
+import (
+	"testing"
+
+	"github.com/keystone-auth/keystone/internal/test/benchcluster"
+	"github.com/keystone-auth/keystone/internal/test/benchreport"
+	"github.com/keystone-auth/keystone/internal/test/release"
+)
+
+// largeNode gives the token cache 2 GiB.
+const largeNode = "KEYSTONE_MEMORY_MIB=20480"
+
+func warmCrowd(b *testing.B, cluster *benchcluster.Cluster, people int) benchcluster.Load {
+	c := startCompany(cluster)
+	return c.warmChecks(b, c.signTokens(b, people))
+}
+
+func checkAmong(people int) string {
+	return benchreport.Sprintf("an introspection among %d people", people)
+}
+
+// BenchmarkMillion needs about 6 GB of free memory.
+func BenchmarkMillion(b *testing.B) {
+	people := 10 * *crowd
+	c := startCompany(benchcluster.Start(b, 1, largeNode))
+	tokens := c.signTokens(b, people)
+	peak := c.WatchMemory()
+	many := c.warmChecks(b, tokens)
+	few := warmCrowd(b, benchcluster.Start(b, 1, largeNode), *crowd)
+	row := costRow(1.5, "million-introspect", checkAmong(people), benchreport.Sprintf("one among %d", *crowd))
+	benchcluster.CompareCosts(b, row, many, few)
+	what := benchreport.Sprintf("Highest private memory of a node during the introspections of %d people", people)
+	benchreport.Run(b, benchreport.WithoutTarget("million-memory", what, "MB"), []float64{peak()}, "with 20 GiB for the node")
+}
+
+// BenchmarkSmallNode shows a node about three times as many people as fit into its cache.
+func BenchmarkSmallNode(b *testing.B) {
+	c := startCompany(benchcluster.Start(b, 1, "KEYSTONE_MEMORY_MIB=512"))
+	tokens := c.signTokens(b, *crowd)
+	peak := c.WatchMemory()
+	c.checks(b, tokens, "").Crowd.Send(b, 2*len(tokens))
+	row := benchcluster.MemoryRow("small-node-memory", benchreport.Sprintf("the introspections of %d people, with 512 MiB", *crowd))
+	benchreport.Run(b, row, []float64{peak()}, "half of the 512 MiB is kept for hashing")
+}
+
+func BenchmarkCacheBesideLastRelease(b *testing.B) {
+	compare := func(target float64, name string, people int) {
+		b.Run(name, func(b *testing.B) {
+			ours := warmCrowd(b, benchcluster.Start(b, 1, largeNode), people)
+			theirs := warmCrowd(b, benchcluster.StartProgram(b, release.Last().Program(b), 1, largeNode), people)
+			benchcluster.CompareCosts(b, costRow(target, name, checkAmong(people), "release "+release.Last().Version), ours, theirs)
+		})
+	}
+	compare(1.1, "crowd-introspect-release", *crowd)
+	compare(0.5, "large-introspect-release", 3**crowd)
+}

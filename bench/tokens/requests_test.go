@@ -1,0 +1,136 @@
+package tokens_test
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/test/benchcluster"
+)
+
+const (
+	website     = "wiki"
+	websiteHost = "wiki.example"
+)
+
+// signTokens adds so many people, and returns an access token for each.
+func (c *company) signTokens(b *testing.B, people int) []string {
+	issued, _ := c.refreshAll(b, c.FillSome(people, 1, c.shop.ClientID))
+	return c.SignTokensLike(issued[0], people)
+}
+
+// requests returns people who send what write puts into a request. An answer must have the status 200 and contain want.
+func (c *company) requests(b *testing.B, people int, url, want string, write func(r *fasthttp.Request, person int)) benchcluster.Load {
+	var senders []benchcluster.Sender
+	for range connections {
+		conn := &fasthttp.Client{TLSConfig: &tls.Config{RootCAs: c.Roots}, MaxIdleConnDuration: time.Minute}
+		b.Cleanup(conn.CloseIdleConnections)
+		request, answer := new(fasthttp.Request), new(fasthttp.Response)
+		senders = append(senders, func(person int) error {
+			request.Reset()
+			request.SetRequestURI(url)
+			write(request, person)
+			err := conn.Do(request, answer)
+			if err == nil && (answer.StatusCode() != fasthttp.StatusOK || !bytes.Contains(answer.Body(), []byte(want))) {
+				return fmt.Errorf("status %d: %s", answer.StatusCode(), answer.Body())
+			}
+			return err
+		})
+	}
+	return benchcluster.Load{Cluster: c.Cluster, Crowd: benchcluster.NewCrowd(people, senders)}
+}
+
+// checks introspects with HTTP Basic and a form, to which moreForm is appended.
+func (c *company) checks(b *testing.B, tokens []string, moreForm string) benchcluster.Load {
+	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte(c.service.ClientID+":"+c.service.ClientSecret))
+	return c.requests(b, len(tokens), c.Nodes[0].URL+"/oauth2/introspect", `"active":true`, func(r *fasthttp.Request, person int) {
+		r.Header.SetMethod(fasthttp.MethodPost)
+		r.Header.SetContentType("application/x-www-form-urlencoded")
+		r.Header.Set(fasthttp.HeaderAuthorization, basic)
+		r.SetBodyString("token=")
+		r.AppendBodyString(tokens[person])
+		r.AppendBodyString(moreForm)
+	})
+}
+
+// warmChecks is checks of tokens that the node has seen once.
+func (c *company) warmChecks(b *testing.B, tokens []string) benchcluster.Load {
+	load := c.checks(b, tokens, "")
+	load.Crowd.Send(b, len(tokens))
+	return load
+}
+
+// sdkChecks gives each sender an Introspector of its own, so that each request has one token.
+func (c *company) sdkChecks(b *testing.B, tokens []string) benchcluster.Load {
+	var senders []benchcluster.Sender
+	for range connections {
+		sdk, err := client.NewIntrospector(client.IntrospectorConfig{
+			URLs:         c.shop.Nodes[:1],
+			ClientID:     c.service.ClientID,
+			ClientSecret: c.service.ClientSecret,
+			Audience:     c.service.ClientID,
+			Roots:        c.Roots,
+		})
+		benchcluster.Check(b, err)
+		b.Cleanup(sdk.Close)
+		senders = append(senders, func(person int) error {
+			answer, err := sdk.Introspect(b.Context(), tokens[person])
+			if err == nil && !answer.Active {
+				return errors.New("a good token is inactive")
+			}
+			return err
+		})
+	}
+	return benchcluster.Load{Cluster: c.Cluster, Crowd: benchcluster.NewCrowd(len(tokens), senders)}
+}
+
+// addWebsite creates a website behind a proxy, and returns the URL at which the generated nginx file asks about its visitors.
+func (c *company) addWebsite(b *testing.B) (url string) {
+	node := c.Nodes[0]
+	_, err := node.Operator.ChangeSettings(b.Context(), map[string]*string{"KEYSTONE_PUBLIC_URL": &node.URL})
+	benchcluster.Check(b, err)
+	request := api.CreateClientRequest{ClientID: website}
+	request.RedirectURIs = []string{"https://" + websiteHost + "/.keystone/callback"}
+	request.FirstParty = new(true)
+	c.CreateApplication(request)
+	file, err := node.Operator.ProxyConfig(b.Context(), api.ProxyOptions{Proxy: "nginx", Clients: []string{website}, Nodes: c.shop.Nodes})
+	benchcluster.Check(b, err)
+	found := regexp.MustCompile(`proxy_pass \S+(/api/v1/auth/verify\S+);`).FindStringSubmatch(file.Text)
+	if found == nil {
+		b.Fatal("the generated file does not ask /api/v1/auth/verify")
+	}
+	return node.URL + found[1]
+}
+
+// proxiedHeaders are those that the generated nginx file sets, and those that it passes on from a browser.
+var proxiedHeaders = [][2]string{
+	{"X-Forwarded-For", "192.0.2.1"},
+	{"X-Forwarded-Proto", "https"},
+	{"X-Forwarded-Host", websiteHost},
+	{"X-Forwarded-Uri", "/pages/welcome"},
+	{"X-Forwarded-Method", "GET"},
+	{"User-Agent", benchcluster.BrowserAgent},
+	{"Accept", "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"},
+	{"Accept-Encoding", "gzip, deflate, br, zstd"},
+	{"Accept-Language", "en-US,en;q=0.9"},
+	{"Sec-Fetch-Mode", "navigate"},
+}
+
+// proxied asks as nginx does, with each person's value in a header.
+func (c *company) proxied(b *testing.B, url, header string, values []string) benchcluster.Load {
+	return c.requests(b, len(values), url, "", func(r *fasthttp.Request, person int) {
+		for _, h := range proxiedHeaders {
+			r.Header.Set(h[0], h[1])
+		}
+		r.Header.Set(header, values[person])
+	})
+}

@@ -1,0 +1,43 @@
+package tokens_test
+
+import (
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/test/benchcluster"
+	"github.com/keystone-auth/keystone/internal/test/benchreport"
+)
+
+// BenchmarkRefreshWrites counts what a node writes while refreshes arrive at random times.
+func BenchmarkRefreshWrites(b *testing.B) {
+	const perSecond, seconds = 180, 15
+	c := startCompany(benchcluster.Start(b, 3))
+	sessions := c.Fill(*crowd, c.shop.ClientID)
+	people := rand.Perm(*crowd)[:min(*crowd, perSecond*seconds)]
+	node := c.connect(b, 0)
+	refreshEach := func() {
+		var refreshing sync.WaitGroup
+		due := time.Now()
+		for _, person := range people {
+			due = due.Add(time.Duration(rand.ExpFloat64() * float64(time.Second) / perSecond))
+			time.Sleep(time.Until(due))
+			refreshing.Go(func() {
+				got, err := node.Refresh(b.Context(), api.RefreshRequest{RefreshToken: sessions[person], ClientID: c.shop.ClientID, ClientSecret: c.shop.ClientSecret})
+				if err != nil {
+					b.Error(err)
+				}
+				sessions[person] = got.RefreshToken
+			})
+		}
+		refreshing.Wait()
+		time.Sleep(6 * time.Second) // the writes reach the state files
+	}
+	refreshEach() // a session's first refresh makes its row larger, and gets an audit entry
+	pages := c.CountWrittenPages(b)
+	refreshEach()
+	what := benchreport.Sprintf("Data that a node writes for each refresh, at %d per second among %d people", perSecond, *crowd)
+	benchreport.Run(b, benchreport.WithoutTarget("crowd-refresh-writes", what, "KB"), []float64{pages() * 4.096 / float64(len(people))}, "")
+}
