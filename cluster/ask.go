@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"fmt"
+
+	"github.com/hashicorp/raft"
 )
 
 // Higher-level packages also send their node-to-node requests over the cluster port. This package does not interpret them.
@@ -57,3 +59,17 @@ func (n *Node) Members() []string {
 	}
 	return ids
 }
+
+// VoterIDs are the Members that vote.
+func (n *Node) VoterIDs() []string {
+	var ids []string
+	for _, s := range n.members.servers() {
+		if s.Suffrage == raft.Voter {
+			ids = append(ids, string(s.ID))
+		}
+	}
+	return ids
+}
+
+// UsesVersion tells whether this node has seen the cluster switch to a command version.
+func (n *Node) UsesVersion(version uint64) bool { return n.config.FSM.Needs() >= version }

@@ -24,6 +24,7 @@ func (n *Node) count() {
 	}
 	n.quorum = quorum.New(quorum.Config{
 		Windows: n.windows, Now: n.cluster.Now, Began: began, Self: n.cluster.ID(), Members: n.cluster.Members, Deadline: n.config.Consult,
+		Voters:    n.countingVoters,
 		Allowance: n.cluster.Allowance,
 		Ask: func(ctx context.Context, node string, b quorum.Batch) (r quorum.Replies, err error) {
 			err = n.cluster.Ask(ctx, node, limitsPath, b, &r)
@@ -31,4 +32,13 @@ func (n *Node) count() {
 		},
 	})
 	cluster.Offer(n.cluster, limitsPath, n.quorum.Answer)
+}
+
+// countingVoters returns nil while nodes of earlier releases may be members, because those rely on a majority of all members.
+func (n *Node) countingVoters() []string {
+	const onlyVotersCountSince = 9
+	if !n.cluster.UsesVersion(onlyVotersCountSince) {
+		return nil
+	}
+	return n.cluster.VoterIDs()
 }

@@ -74,6 +74,24 @@ func (s *Streaks) Forget(key string) {
 	delete(s.counts, key)
 }
 
+// EachLock calls fn for each key that is locked now. fn must not use the streaks.
+func (s *Streaks) EachLock(now iam.Time, fn func(key string, until iam.Time)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, k := range s.counts {
+		if k.locked > now {
+			fn(key, k.locked)
+		}
+	}
+}
+
+// Clear ends all streaks and locks.
+func (s *Streaks) Clear() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts = nil
+}
+
 // drop makes room for a hundredth of all streaks, so that not every new key has to look for room again. What is too old to count
 // goes first, then keys that were counted once, then others. Locks go last: an attacker who makes up names must not open them.
 func (s *Streaks) drop(before iam.Time) {

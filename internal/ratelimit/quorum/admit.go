@@ -30,7 +30,7 @@ func (t *Limiter) Admit(caller string, limits ...ratelimit.Limit) Admission {
 		a.Allowed = true
 		return a
 	}
-	nodes := t.members(a.caller)
+	nodes := rank(a.caller, t.counters().Nodes)
 	majority := len(nodes)/2 + 1
 	all := Reply{Allowed: true, Remaining: ratelimit.MaxCount}
 	for _, node := range nodes {
@@ -51,7 +51,7 @@ func (t *Limiter) Admit(caller string, limits ...ratelimit.Limit) Admission {
 		}
 	}
 	t.Refund(a)
-	return t.share(a, len(nodes))
+	return t.share(a)
 }
 
 // decided fills in what the reply says. What was refused has nothing to take back.
@@ -80,14 +80,15 @@ func (t *Limiter) Refund(a Admission) {
 // together are no more than the limit, so that a cluster that has fallen to pieces admits no more than
 // one that has not; a limit smaller than the cluster leaves nothing for each. What this node has counted
 // for the others is in the same windows, and counts.
-func (t *Limiter) share(a Admission, members int) Admission {
-	reply := t.ownShare(kindAdmit, a, members)
+func (t *Limiter) share(a Admission) Admission {
+	reply := t.ownShare(kindAdmit, a)
 	a.signatures = []signature{{t.Self, reply.At}}
 	return a.decided(reply, t.Now())
 }
 
-func (t *Limiter) ownShare(kind Kind, a Admission, members int) Reply {
+func (t *Limiter) ownShare(kind Kind, a Admission) Reply {
 	t.fallbacks.Add(1)
+	members := max(1, len(t.Members())) // non-voters serve requests too, so each has a share
 	shares := make([]Rule, len(a.rules))
 	for i, r := range a.rules {
 		shares[i] = r
@@ -108,7 +109,7 @@ func (t *Limiter) Look(caller string, limits ...ratelimit.Limit) Admission {
 		a.Allowed = true
 		return a
 	}
-	nodes := t.members(a.caller)
+	nodes := rank(a.caller, t.counters().Nodes)
 	all, answered := Reply{Allowed: true, Remaining: ratelimit.MaxCount}, 0
 	for _, node := range nodes {
 		reply, err := t.ask(node, Ask{Kind: kindLook, Caller: a.caller, Rules: a.rules})
@@ -125,5 +126,5 @@ func (t *Limiter) Look(caller string, limits ...ratelimit.Limit) Admission {
 			return a.decided(all, t.Now())
 		}
 	}
-	return a.decided(t.ownShare(kindLook, a, len(nodes)), t.Now())
+	return a.decided(t.ownShare(kindLook, a), t.Now())
 }

@@ -74,6 +74,8 @@ type Reply struct {
 	Retry     time.Duration `cbor:"5,keyasint,omitempty"`
 	At        []iam.Time    `cbor:"6,keyasint,omitempty"` // what Refund must name; or until when the key is locked
 	Count     int           `cbor:"7,keyasint,omitempty"` // how many are in a row
+	// Former are earlier counters that may know of a proof's use. The asking node may have started too late to know of them.
+	Former []Counters `cbor:"8,keyasint,omitempty"`
 }
 
 var errForm = errors.New("a rate limit request from another node has values that are out of range")

@@ -3,6 +3,7 @@ package quorum
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -46,27 +47,43 @@ func Nobody(name string) string {
 	return nobody + hex.EncodeToString(sum[:])
 }
 
-// Forget ends a row on every node that can be reached.
+// Forget ends a row on every node that counts and can be reached.
 func (t *Limiter) Forget(key string) {
 	ask := Ask{Kind: kindForget, Caller: callerKey(key)}
-	for _, node := range t.members(ask.Caller) {
+	nodes := []string{t.Self}
+	for _, counters := range t.countersSince(t.Now()) {
+		nodes = append(nodes, counters.Nodes...)
+	}
+	slices.Sort(nodes)
+	for _, node := range slices.Compact(nodes) {
 		_, _ = t.ask(node, ask) // who has missed it counts too many, and locks too early
 	}
 }
 
-// askMajority asks the first nodes that answer, this one among them if they are too few.
-func (t *Limiter) askMajority(a Ask) []Reply {
-	nodes := t.members(a.Caller)
-	var replies []Reply
-	for _, node := range nodes {
-		reply, err := t.ask(node, a)
-		if err != nil {
-			continue
+// askMajority asks the first counters that answer, and this node if they are too few. It returns the replies by node.
+func (t *Limiter) askMajority(a Ask) map[string]Reply {
+	replies := map[string]Reply{}
+	answers := func(node string) bool {
+		if _, asked := replies[node]; asked {
+			return true
 		}
-		if replies = append(replies, reply); len(replies) == len(nodes)/2+1 {
-			return replies
+		reply, err := t.ask(node, a)
+		if err == nil {
+			replies[node] = reply
+		}
+		return err == nil
+	}
+	for _, counters := range t.countersSince(t.Now()) {
+		missing := counters.needed()
+		for _, node := range rank(a.Caller, counters.Nodes) {
+			if missing > 0 && answers(node) {
+				missing--
+			}
+		}
+		if missing > 0 && counters.Until == 0 {
+			t.fallbacks.Add(1)
+			answers(t.Self)
 		}
 	}
-	t.fallbacks.Add(1)
 	return replies
 }

@@ -22,6 +22,8 @@ type Config struct {
 	// or no more than one member: this node counts alone.
 	Self    string
 	Members func() []string
+	// Voters are the members that count. While it is nil or returns none, all members count. Both functions return a new slice.
+	Voters func() []string
 	// Ask asks another node, whose Limiter.Answer answers.
 	Ask func(ctx context.Context, node string, b Batch) (Replies, error)
 
@@ -46,6 +48,8 @@ type Limiter struct {
 	mu    sync.Mutex
 	peers map[string]*peer
 
+	succession succession
+
 	consultations, fallbacks atomic.Uint64
 }
 
@@ -66,6 +70,9 @@ func New(c Config) *Limiter {
 	t := &Limiter{Config: c, peers: map[string]*peer{}}
 	t.keeper.windows, t.keeper.now, t.keeper.seed, t.keeper.began = c.Windows, c.Now, maphash.MakeSeed(), c.Began
 	t.ctx, t.cancel = context.WithCancel(context.Background())
+	if c.Voters != nil {
+		t.begin(t.followCounters)
+	}
 	return t
 }
 
@@ -122,20 +129,11 @@ func (t *Limiter) Answer(_ context.Context, b Batch) (Replies, error) {
 	replies := make([]Reply, len(b.Asks))
 	for i, a := range b.Asks {
 		replies[i] = t.keeper.answer(a)
+		if a.Kind == kindOnce || a.Kind == kindUnused {
+			replies[i].Former = t.countersSince(a.At[0])[1:]
+		}
 	}
 	return Replies{replies}, nil
-}
-
-// members returns the nodes in this caller's order.
-func (t *Limiter) members(caller string) []string {
-	if t.Members == nil {
-		return []string{t.Self}
-	}
-	nodes := t.Members()
-	if !slices.Contains(nodes, t.Self) {
-		return []string{t.Self} // not a member yet, and nobody can use this node for anything
-	}
-	return rank(caller, nodes)
 }
 
 // ask asks one node, which may be this one.

@@ -37,25 +37,38 @@ func (t *Limiter) Unused(key string, made iam.Time) (bool, error) {
 	return t.asksOnce(Ask{Kind: kindUnused, Caller: callerKey(key), At: []iam.Time{made, 0}})
 }
 
+// asksOnce asks the present counters, and all that have counted since the thing was made. Those that were replaced before it was made
+// need not answer, so that their loss stops no fresh proof.
 func (t *Limiter) asksOnce(a Ask) (bool, error) {
-	nodes := t.members(a.Caller)
-	sure := 0
-	for _, node := range nodes {
-		reply, err := t.ask(node, a)
-		switch {
-		case err != nil:
-			continue
-		case reply.Count == onceUsed:
-			return false, nil
-		case reply.Count == onceNew:
-			sure++
+	made := a.At[0]
+	answers := map[string]int{} // a node that was asked twice would report this very use
+	for pending := t.countersSince(made); len(pending) > 0; {
+		counters := pending[0]
+		pending = pending[1:]
+		sure := 0
+		for _, node := range rank(a.Caller, counters.Nodes) {
+			if _, asked := answers[node]; !asked {
+				reply, _ := t.ask(node, a) // without an answer, Count is 0
+				answers[node] = reply.Count
+				pending = append(pending, reply.Former...)
+			}
+			switch answers[node] {
+			case onceUsed:
+				return false, nil
+			case onceNew:
+				sure++
+			}
+			if sure == counters.needed() {
+				break
+			}
 		}
-		if sure == len(nodes)/2+1 {
-			return true, nil
+		mustAnswer := counters.Until == 0 || (made != 0 && made <= counters.Until)
+		if mustAnswer && sure < counters.needed() {
+			return false, iam.Unavailable(time.Second, "Keystone can't check whether this request was sent before, because too few nodes are reachable. "+
+				"Wait a moment, then create a new request. Don't resend this one, because it may already count as used.")
 		}
 	}
-	return false, iam.Unavailable(time.Second, "Keystone can't check whether this request was sent before, because too few nodes are reachable. "+
-		"Wait a moment, then create a new request. Don't resend this one, because it may already count as used.")
+	return true, nil
 }
 
 // uses are the things that were used on this node's word. The zero value is ready.

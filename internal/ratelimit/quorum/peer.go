@@ -3,6 +3,7 @@ package quorum
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 )
@@ -105,6 +106,16 @@ func (p *peer) deliver(batch []*question) error {
 	}
 	for i, q := range batch {
 		q.reply = replies.Replies[i]
+	}
+	return nil
+}
+
+// tell sends any number of asks whose replies don't matter. It bypasses the queue, so that no request waits behind them.
+func (p *peer) tell(asks []Ask) error {
+	for batch := range slices.Chunk(asks, maxAsks) {
+		if _, err := p.call(Batch{batch}); err != nil {
+			return err
+		}
 	}
 	return nil
 }

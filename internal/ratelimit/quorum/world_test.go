@@ -27,6 +27,7 @@ type world struct {
 	skew     map[string]time.Duration
 	cut      map[[2]string]bool // in one direction
 	admitted []span
+	voting   []string // nil: the nodes know nothing of voters
 }
 
 // span is when a request was admitted: somewhere between.
@@ -58,10 +59,15 @@ func (w *world) pick() string { return w.names[w.upTo(time.Duration(len(w.names)
 
 // start begins a node with an empty memory.
 func (w *world) start(name string) {
+	var voters func() []string
+	if w.voters() != nil {
+		voters = w.voters
+	}
 	n := New(Config{
 		Windows: ratelimit.NewLimiter(1000), Self: name, Began: iam.Now().Add(w.skew[name] + 3*time.Second), // as a node that was restarted
 		Now:     func() iam.Time { return iam.Now().Add(w.skew[name]) },
 		Members: w.members,
+		Voters:  voters,
 		Ask: func(ctx context.Context, to string, b Batch) (Replies, error) {
 			return w.carry(ctx, name, to, b)
 		},
