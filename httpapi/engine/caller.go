@@ -220,7 +220,7 @@ func errTwoWays() error {
 // ClientAuth extracts the client's credentials from HTTP Basic or from the body. RFC 6749 §2.3 allows only one method per request, but some
 // clients, such as lua-resty-openidc, use both. That is accepted if the credentials match.
 func (x *Exchange) ClientAuth(scheme, value []byte, id, secret string) (oauth.ClientAuth, error) {
-	presented := oauth.ClientAuth{ID: id, Secret: secret, Certificates: x.certificates(), IP: x.ip(), At: x.Now}
+	presented := oauth.ClientAuth{ID: id, Secret: secret, Certificates: x.certificates(), IP: x.ip(), Forwarded: x.isForwarded(), At: x.Now}
 	x.presented = id
 	if assertion := x.Form.Get(paramAssertion); len(assertion) > 0 || len(x.Form.Get(paramAssertionType)) > 0 {
 		if scheme != nil || secret != "" {

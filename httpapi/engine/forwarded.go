@@ -28,6 +28,12 @@ func (s *Server) address(ctx *fasthttp.RequestCtx) netip.Addr {
 	return s.forwardedFor(&ctx.Request.Header, peer)
 }
 
+// isForwarded tells whether the caller's address comes from a trusted proxy's header.
+func (x *Exchange) isForwarded() bool {
+	tcp, ok := x.HTTP.RemoteAddr().(*net.TCPAddr)
+	return ok && tcp.AddrPort().Addr().Unmap() != x.ip()
+}
+
 // tellOfProxy warns once about a proxy that the operator has not listed, because its clients then share one rate limit.
 // Public addresses are ignored, because real proxies are on the local network.
 func (s *Server) tellOfProxy(h *fasthttp.RequestHeader, peer netip.Addr) {

@@ -19,18 +19,29 @@ func (x *Exchange) GuessesOf(r *oauth.Request) Guesses {
 	if x.Operator {
 		return Guesses{}
 	}
+	client, _ := x.server.View.Client(r.Client.ID)
 	switch r.Grant {
 	case oauth.GrantPassword:
-		g = x.server.Login.PasswordGuess(x.ip(), login.Attempt{Name: r.Username, Token: r.SecondFactor.Token, Client: r.Client.ID})
-	case oauth.GrantClientCredentials, oauth.GrantAuthorizationCode, oauth.GrantDeviceCode, oauth.GrantTokenExchange:
-		clientID := ""
-		if _, known := x.server.View.Client(r.Client.ID); known {
-			clientID = r.Client.ID
+		if r.Client.IsBackend(client) && x.server.Login.Throttle.FavorsBackends() {
+			g = x.clientGuess(r, client) // login.Authenticate limits the password, once the client has authenticated
+		} else {
+			g = x.server.Login.PasswordGuess(x.ip(), login.Attempt{Name: r.Username, Token: r.SecondFactor.Token, Client: r.Client.ID})
 		}
-		g = x.server.Login.Throttle.ClientSecret(x.ip(), clientID, r.Grant != oauth.GrantClientCredentials)
+	case oauth.GrantClientCredentials, oauth.GrantAuthorizationCode, oauth.GrantDeviceCode, oauth.GrantTokenExchange:
+		g = x.clientGuess(r, client)
 	}
 	g.Report = x.limitHeaders
 	return Guesses{g}
+}
+
+// clientGuess names the limit for wrong credentials of the client, which is nil if it doesn't exist.
+func (x *Exchange) clientGuess(r *oauth.Request, client *iam.Client) login.Guess {
+	throttle := x.server.Login.Throttle
+	secretOnly := r.Grant != oauth.GrantClientCredentials
+	if client == nil {
+		return throttle.ClientSecret(x.ip(), "", secretOnly)
+	}
+	return throttle.ClientSecret(x.ip(), client.ClientID, secretOnly).Unless(func() bool { return r.Client.IsNoGuess(client) })
 }
 
 // AdmitGrant refuses a token request before any costly work is done for it.

@@ -40,6 +40,14 @@ func (x *Exchange) admit(caller string, limits ...ratelimit.Limit) error {
 	return x.tellLimit(x.server.Limiter.Admit(caller, limits...))
 }
 
+// waive is admit for a request that neither counts nor is refused. The response still has the headers, which programs may read.
+func (x *Exchange) waive(caller string, limits ...ratelimit.Limit) error {
+	if !x.Operator {
+		x.limitHeaders(x.server.Limiter.Look(caller, limits...))
+	}
+	return nil
+}
+
 func (x *Exchange) tellLimit(a quorum.Admission) error {
 	x.admissions = append(x.admissions, a)
 	x.limitHeaders(a)
@@ -57,9 +65,15 @@ func (x *Exchange) limitHeaders(a quorum.Admission) {
 }
 
 // admitRoute counts a request under the limit that its route names.
-func (x *Exchange) admitRoute() error {
+func (x *Exchange) admitRoute() error { return x.admitRouteAs(x.endsAccess()) }
+
+func (x *Exchange) admitRouteAs(endsAccess bool) error {
 	if x.exemptsRoute() {
 		return nil
+	}
+	admit := x.admit
+	if endsAccess && x.server.Limiter != nil && x.server.Limits().API.IsDefault() {
+		admit = x.waive
 	}
 	switch x.Route.Limit {
 	case LimitAPI:
@@ -73,9 +87,9 @@ func (x *Exchange) admitRoute() error {
 		if x.fromConsole() {
 			limit = forPages(limit, "console "+limit.Name)
 		}
-		return x.admit(x.limitKey(), limit)
+		return admit(x.limitKey(), limit)
 	case LimitPage:
-		return x.admit(ratelimit.AddressKey(x.ip()), forPages(x.server.Limits().API, "pages"))
+		return admit(ratelimit.AddressKey(x.ip()), forPages(x.server.Limits().API, "pages"))
 	case LimitRegister:
 		return x.admit(ratelimit.AddressKey(x.ip()), x.server.Limits().Register)
 	case LimitMail:
@@ -140,28 +154,36 @@ func (x *Exchange) limitKey() string {
 
 // admitRefresh limits refreshes by session, so that neither the people behind one address nor the devices of a person share a limit.
 // Only rotations count: tabs and threads that repeat one refresh all get its answer. Genuine
-// tokens of the old system count by person, and whatever else is presented by address.
+// tokens of the old system count by person.
 func (x *Exchange) admitRefresh(r *oauth.Request) error {
 	s := x.server
 	if s.Limiter == nil || x.Operator {
 		return nil
 	}
-	caller, limits := ratelimit.AddressKey(x.ip()), s.Limits()
+	limits := s.Limits()
+	if limits.Refresh.Off() {
+		return nil
+	}
 	presented, err := token.ParseRefreshToken(r.RefreshToken)
 	if err != nil {
 		if old, err := s.View.Keys().VerifyLegacyRefresh(r.RefreshToken, token.Expect{Issuer: s.View.Issuer(), Now: s.Now()}); err == nil {
-			caller = "user " + old.User.String()
+			return x.admit("user "+old.User.String(), limits.Refresh)
 		}
-		return x.admit(caller, limits.Refresh)
+		return x.admitWithoutSession(token.UnverifiedClaims(r.RefreshToken) != nil, limits.Refresh)
 	}
-	session, known, err := state.Get(s.State, func(r *store.Reader) (iam.Session, bool) { return r.Session(presented.Session()) })
-	if err != nil || !known || !sameDigest(session.Family, presented.Family()) || limits.Refresh.Off() {
-		return x.admit(caller, limits.Refresh)
+	ctx, cancel := x.RequestContext()
+	defer cancel()
+	session, known, err := state.Find(ctx, s.State, func(r *store.Reader) (iam.Session, bool) { return r.Session(presented.Session()) })
+	if err != nil {
+		return err
+	}
+	if !known || !sameDigest(session.Family, presented.Family()) {
+		return x.admitWithoutSession(true, limits.Refresh)
 	}
 	if x.exemptsUser(session.UserID) {
 		return nil
 	}
-	caller = "session " + session.ID.String()
+	caller := "session " + session.ID.String()
 	requests := limits.Refresh.Named("refresh requests")
 	requests.Count = min(requests.Count*requestsPerRefresh, ratelimit.MaxCount)
 	look := x.limitRotations(r, caller, session, limits.Refresh)
@@ -171,6 +193,16 @@ func (x *Exchange) admitRefresh(r *oauth.Request) error {
 		}
 	}
 	return x.admit(caller, requests)
+}
+
+// admitWithoutSession counts a refresh by address. The default limit spares whatever looks like a token, ours or the previous system's:
+// every session ends with a refused refresh, and the application needs that answer to start a new sign-in.
+func (x *Exchange) admitWithoutSession(looksLikeToken bool, limit ratelimit.Limit) error {
+	caller := ratelimit.AddressKey(x.ip())
+	if looksLikeToken && limit.IsDefault() {
+		return x.waive(caller, limit)
+	}
+	return x.admit(caller, limit)
 }
 
 // limitRotations has the request's rotation counted, and returns a function that tells whether there is room for it. The session's row

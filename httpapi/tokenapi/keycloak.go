@@ -1,6 +1,7 @@
 package tokenapi
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
@@ -102,17 +103,18 @@ type keycloakLogoutRequest struct {
 
 // keycloakLogout ends the session of a refresh token, as the revocation endpoint does.
 func (a *API) keycloakLogout(ctx context.Context, x *engine.Exchange, r keycloakLogoutRequest) (engine.Nothing, error) {
-	if err := x.EnterClient(ctx, r.ClientID, r.ClientSecret); err != nil {
-		return engine.Nothing{}, err
+	var invalid error
+	switch {
+	case !a.View.Settings().IsRealm():
+		invalid = engine.NoSuchPath()
+	case r.RefreshToken == "":
+		invalid = iam.Errorf(iam.InvalidRequest, "The parameter refresh_token is missing.")
 	}
-	if !a.View.Settings().IsRealm() {
-		return engine.Nothing{}, engine.NoSuchPath()
+	if invalid != nil {
+		return engine.Nothing{}, cmp.Or(x.EnterClient(ctx, r.ClientID, r.ClientSecret), invalid)
 	}
-	if r.RefreshToken == "" {
-		return engine.Nothing{}, iam.Errorf(iam.InvalidRequest, "The parameter refresh_token is missing.")
-	}
-	index, err := a.OAuth.Revoke(ctx, x.Caller, r.RefreshToken, x.Origin())
-	if x.Reflects(index); err == nil {
+	err := x.RevokeToken(ctx, r.ClientID, r.ClientSecret, r.RefreshToken)
+	if err == nil {
 		x.HTTP.SetStatusCode(fasthttp.StatusNoContent) // which Keycloak's libraries check for
 	}
 	return engine.Nothing{}, err

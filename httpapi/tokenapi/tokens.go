@@ -1,6 +1,7 @@
 package tokenapi
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -214,14 +215,10 @@ func tokenResponse(a oauth.Answer) api.TokenResponse {
 }
 
 func (a *API) revoke(ctx context.Context, x *engine.Exchange, r api.RevokeRequest) (api.Message, error) {
-	if err := x.EnterClient(ctx, r.ClientID, r.ClientSecret); err != nil {
-		return api.Message{}, err
-	}
 	if r.Token == "" {
-		return api.Message{}, errNoTokenParameter()
+		return api.Message{}, cmp.Or(x.EnterClient(ctx, r.ClientID, r.ClientSecret), errNoTokenParameter())
 	}
-	index, err := a.OAuth.Revoke(ctx, x.Caller, r.Token, x.Origin())
-	x.Reflects(index)
+	err := x.RevokeToken(ctx, r.ClientID, r.ClientSecret, r.Token)
 	return api.Message{Message: "Token revoked successfully"}, err
 }
 

@@ -2,6 +2,7 @@ package ratelimit
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -37,6 +38,12 @@ func Defaults() Set {
 		Mail:         Limit{Name: "mail", Count: 10, Per: time.Hour},
 		API:          Limit{Name: "api", Count: 100, Per: time.Minute},
 	}
+}
+
+// IsDefault tells whether the limit is one of the Defaults. These make exceptions for rightful work, but an operator's own limit doesn't.
+func (l Limit) IsDefault() bool {
+	d := Defaults()
+	return slices.Contains([]Limit{d.Login, d.Refresh, d.ServiceToken, d.Register, d.Mail, d.API}, l)
 }
 
 // Off tells whether the limit admits everything.

@@ -42,6 +42,9 @@ type Attempt struct {
 	// CanAskForCode says that the protocol can go on after a SecondFactorNeeded, as RADIUS does with a challenge.
 	CanAskForCode bool
 
+	// ByBackend says that Client is confidential, has authenticated, and calls from its own address.
+	ByBackend bool
+
 	// OnPage says that the person is on the sign-in page, which can ask for a new password afterwards.
 	OnPage bool
 
@@ -170,6 +173,9 @@ func (s *Service) guessOf(a Attempt) Guess {
 		return s.guessByProtocol(a, a.byProtocol)
 	}
 	guess := s.PasswordGuess(a.address(), a)
+	if a.ByBackend && s.Throttle.FavorsBackends() {
+		guess = s.backendGuess(a)
+	}
 	guess.Report = a.Peer.Report
 	return guess
 }

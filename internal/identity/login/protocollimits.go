@@ -54,8 +54,8 @@ func (s *Service) guessByProtocol(a Attempt, client *iam.Client) Guess {
 		return Guess{}
 	}
 	at := applicationAt(client, from)
-	if client.Protocol == iam.ProtocolRADIUS || t.applications.has(at, s.Now()) || listsSingleAddress(client, from) {
-		return s.applicationGuess(a)
+	if client.Protocol == iam.ProtocolRADIUS || t.applications.has(at, s.Now()) || ListsSingleAddress(client, from) {
+		return s.applicationGuess(a, "client "+a.Client, a.Origin.IP)
 	}
 	guess := s.PasswordGuess(from, a)
 	forKnownUsers := guess.exemption
@@ -69,15 +69,23 @@ func (s *Service) guessByProtocol(a Attempt, client *iam.Client) Guess {
 	return guess
 }
 
-// applicationGuess counts failures by application and name, and by address. People who have signed in through that address before are
-// exempt from its limit, or whoever guesses at the application's own sign-in form could keep everybody out.
-func (s *Service) applicationGuess(a Attempt) Guess {
+// FavorsBackends tells whether an Attempt.ByBackend has the allowance of an application.
+func (t *Throttle) FavorsBackends() bool { return t != nil && t.Limits().Login.IsDefault() }
+
+// backendGuess counts by address, so that each name has one limit there, with or without the client.
+func (s *Service) backendGuess(a Attempt) Guess {
+	return s.applicationGuess(a, ratelimit.AddressKey(a.address()), shortDigest(a.Client))
+}
+
+// applicationGuess counts the caller's failures by name, and together for one way in. People who have signed in through that address
+// before are exempt from the second limit, or whoever guesses at the application's own sign-in form could keep everybody out.
+func (s *Service) applicationGuess(a Attempt, caller, through string) Guess {
 	one := s.Throttle.Limits().Login
 	perName := limitForName(one, nameKey(cmp.Or(a.Name, a.Token)))
-	together := one.Named(one.Name + " through " + a.Origin.IP)
+	together := one.Named(one.Name + " through " + through)
 	together.Count = min(one.Count*applicationFactor, ratelimit.MaxCount)
 	return Guess{
-		throttle: s.Throttle, address: "client " + a.Client, limits: []ratelimit.Limit{perName, together},
+		throttle: s.Throttle, address: caller, limits: []ratelimit.Limit{perName, together},
 		exemption: func() []ratelimit.Limit {
 			if !s.userOfAttempt(a).HasSignedInFrom(a.address()) {
 				return nil
@@ -87,8 +95,8 @@ func (s *Service) applicationGuess(a Attempt) Guess {
 	}
 }
 
-// listsSingleAddress is for applications that bind only as their users, and so never present a secret.
-func listsSingleAddress(client *iam.Client, from netip.Addr) bool {
+// ListsSingleAddress tells whether the client allows the address by itself, and not as part of a network. Then it is the client's own.
+func ListsSingleAddress(client *iam.Client, from netip.Addr) bool {
 	return slices.ContainsFunc(client.AllowedIPs, func(text string) bool {
 		network, err := netip.ParsePrefix(text)
 		return err == nil && network.IsSingleIP() && network.Contains(from)

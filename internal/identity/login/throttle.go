@@ -70,10 +70,27 @@ func (t *Throttle) ClientSecret(from netip.Addr, clientID string, secretOnly boo
 	return Guess{throttle: t, address: ratelimit.AddressKey(from), limits: []ratelimit.Limit{limit}, secretOnly: secretOnly}
 }
 
+// Unless lets an attempt from ClientSecret pass the default limit if it is no guess. Otherwise one instance with an outdated secret would
+// keep out all others at its address.
+func (g Guess) Unless(isNoGuess func() bool) Guess {
+	t := g.throttle
+	g.exemption = func() []ratelimit.Limit {
+		if t.Limits().ServiceToken.IsDefault() && isNoGuess() {
+			return []ratelimit.Limit{}
+		}
+		return nil
+	}
+	return g
+}
+
 // limitForName is the same limit for one name alone. The name itself may be a password in the wrong place.
 func limitForName(l ratelimit.Limit, name string) ratelimit.Limit {
+	return l.Named(l.Name + " " + shortDigest(name))
+}
+
+func shortDigest(name string) string {
 	sum := sha256.Sum256([]byte(name))
-	return l.Named(l.Name + " " + hex.EncodeToString(sum[:16]))
+	return hex.EncodeToString(sum[:16])
 }
 
 // Counts tells whether a failure of the attempt counts under any limit.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
 )
@@ -30,6 +31,28 @@ type ClientAuth struct {
 	Protocol string
 	IP       netip.Addr // from where; the zero Addr is from nowhere that an allow-list names
 	At       iam.Time   // when; 0: now
+	// Forwarded says that a trusted proxy has named the IP.
+	Forwarded bool
+}
+
+// IsBackend tells whether the client, which may be nil, is confidential and calls from its own address. A forwarded address may be a
+// visitor's, unless the client lists it.
+func (a ClientAuth) IsBackend(c *iam.Client) bool {
+	return c != nil && c.Type == iam.Confidential && (!a.Forwarded || login.ListsSingleAddress(c, a.IP))
+}
+
+// IsNoGuess tells whether the client presents its right, generated secret, or has no secret that anybody could guess. It authenticates
+// nobody.
+func (a ClientAuth) IsNoGuess(c *iam.Client) bool {
+	if c.AuthMethod() != iam.AuthBasic {
+		return true
+	}
+	presented := pastedSecret(a.Secret)
+	return secret.CheckClientSecret(presented) == nil && hasDigest(c, secret.DigestOf(presented), a.At)
+}
+
+func hasDigest(c *iam.Client, digest secret.Digest, at iam.Time) bool {
+	return digest.Equal(c.SecretDigest) || (digest.Equal(c.PreviousDigest) && at < c.PreviousUntil)
 }
 
 // AuthenticateClient returns the client if it is who it says. Unknown names and wrong secrets are
@@ -79,11 +102,10 @@ func (s *Service) RecognizesSecret(c *iam.Client, presented []byte, from netip.A
 // knowsSecret compares the digest of a secret with those that are known to be the client's. If none fits, it returns the imported hash
 // that the secret may still fit, if there is one.
 func (s *Service) knowsSecret(c *iam.Client, digest secret.Digest, at iam.Time) (known bool, hash string) {
-	graced := at < c.PreviousUntil
-	if digest.Equal(c.SecretDigest) || digest.Equal(c.PreviousDigest) && graced {
+	if hasDigest(c, digest, at) {
 		return true, ""
 	}
-	if hash = c.SecretHash; hash == "" && graced {
+	if hash = c.SecretHash; hash == "" && at < c.PreviousUntil {
 		hash = c.PreviousHash // a secret that Keystone made is not known by a hash
 	}
 	return hash != "" && s.proven.has(hash, digest), hash

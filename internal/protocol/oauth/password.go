@@ -37,6 +37,7 @@ func (s *Service) signInAndIssue(ctx context.Context, r request, a authorization
 	_, err = s.Login.Authenticate(ctx, login.Attempt{
 		Name: r.Username, Password: r.Password, Token: r.SecondFactor.Token, Code: r.SecondFactor.Code,
 		Client: r.place().Client, Origin: r.Origin, Peer: r.Peer, Open: open,
+		ByBackend: r.Client.IsBackend(r.client),
 	})
 	return answer, err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // Caller is whoever asks: by a bearer token, by client credentials, or over the operator's socket.
@@ -100,8 +101,16 @@ func (s *Service) MayIntrospect(c Caller) (*iam.Client, error) {
 // over without a word: the answer must not tell whether a token is good. It returns the log index at
 // which the token is dead.
 func (s *Service) Revoke(ctx context.Context, c Caller, raw string, origin fsm.Origin) (uint64, error) {
+	return s.RevokeIfAdmitted(ctx, c, raw, origin, func(bool) error { return nil })
+}
+
+// RevokeIfAdmitted is Revoke under a rate limit. admit is told whether the caller has anything to revoke, and may refuse the request.
+func (s *Service) RevokeIfAdmitted(ctx context.Context, c Caller, raw string, origin fsm.Origin, admit func(revokes bool) error) (uint64, error) {
 	cmd, err := s.revocation(ctx, c, raw, origin)
 	if err != nil {
+		return 0, err
+	}
+	if err := admit(s.hasEffect(cmd)); err != nil {
 		return 0, err
 	}
 	if cmd == nil {
@@ -116,6 +125,23 @@ func (s *Service) Revoke(ctx context.Context, c Caller, raw string, origin fsm.O
 	}
 	res, err := s.State.Propose(ctx, origin, cmd)
 	return res.Index, err
+}
+
+// hasEffect is false for the revocations that a caller could repeat without end: of a revoked token, and of somebody else's session.
+func (s *Service) hasEffect(revocation fsm.Command) bool {
+	effective := revocation != nil
+	_ = s.State.Read(func(r *store.Reader) error { // a doubt holds back no revocation
+		switch cmd := revocation.(type) {
+		case *fsm.RevokeToken:
+			_, revoked := r.Revocation(iam.RevokedToken, cmd.Jti)
+			effective = !revoked
+		case *fsm.EndSessions:
+			session, _ := r.Session(cmd.Session)
+			effective = (cmd.User.IsZero() || cmd.User == session.UserID) && (cmd.Client == "" || cmd.Client == session.ClientID)
+		}
+		return nil
+	})
+	return effective
 }
 
 // revocation returns the command that takes the token back, or nil when there is nothing to do.

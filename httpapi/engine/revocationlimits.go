@@ -1,0 +1,41 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// A refused revocation leaves a token active. So no default limit applies to a caller who ends access and may do so.
+
+// RevokeToken authenticates the caller like EnterClient, and revokes the token. The request counts toward the default limit only if
+// there is nothing that the caller could revoke.
+func (x *Exchange) RevokeToken(ctx context.Context, id, secret, raw string) error {
+	if refusal := x.IdentifyClient(ctx, id, secret); refusal != nil {
+		return cmp.Or(x.admitRoute(), refusal)
+	}
+	index, err := x.server.OAuth.RevokeIfAdmitted(ctx, x.Caller, raw, x.Origin(), x.admitRouteAs)
+	x.Reflects(index)
+	return err
+}
+
+// endsAccess tells whether the request does nothing but end sessions, tokens or keys, and comes from somebody who may.
+func (x *Exchange) endsAccess() bool {
+	switch x.Route.Path {
+	case "/logout", "/oauth2/logout": // these pages write nothing unless there is a session to end
+		return true
+	case BasePath + "/auth/logout":
+		return x.Caller.Claims != nil
+	case BasePath + "/admin/cluster/epoch":
+		return x.Caller.Grants(iam.ScopeAdminCluster)
+	}
+	switch x.Route.Action {
+	case access.EndSessions, access.WithdrawConsent, access.RevokeUserKey, access.RevokeClientKey,
+		access.LockUser, access.BlockUser, access.LockDownUser, access.LockDownClient, access.OffboardUser:
+		return x.Route.Revokes && x.permit() == nil
+	default:
+		return false
+	}
+}
