@@ -70,3 +70,33 @@ func TestRotationsAreAuditedDaily(t *testing.T) {
 		}
 	}
 }
+
+func TestDailyAddressesBeginAnewEachDay(t *testing.T) {
+	const day = 24 * time.Hour
+	m := peopled(t)
+	m.now = m.now.Truncate(day).Add(day)
+	m.do(login(m, bob, 1))
+	for i, step := range []struct {
+		after   time.Duration
+		from    string
+		entries int
+	}{
+		{0, "192.0.2.1", 1},
+		{time.Hour, "192.0.2.2", 1},
+		{time.Hour, "192.0.2.1", 0},
+		{time.Hour, "192.0.2.3", 0},
+		{22 * time.Hour, "192.0.2.2", 1},
+		{time.Hour, "192.0.2.3", 1},
+	} {
+		m.wait(step.after)
+		c := rotate(m, 1, i)
+		c.AuditDaily = true
+		c.DailyAddresses = 2
+		c.ExpiresAt = m.now.Add(day)
+		before := len(m.audit())
+		m.ask(Origin{IP: step.from}, c)
+		if got := m.audit()[before:]; len(got) != step.entries {
+			t.Errorf("step %d: audited as %q", i, got)
+		}
+	}
+}

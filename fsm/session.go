@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -150,6 +151,8 @@ type RotateSession struct {
 	Limit iam.Rate `cbor:"1560,keyasint,omitzero" since:"8"`
 	// AuditDaily is iam.Settings.AuditRefreshesDaily.
 	AuditDaily bool `cbor:"1561,keyasint,omitempty" since:"8"`
+	// DailyAddresses is how many different addresses of the session AuditDaily records in a day. 0 records each change of address.
+	DailyAddresses int `cbor:"1562,keyasint,omitempty" since:"9"`
 }
 
 // Rotation is the result of RotateSession.
@@ -241,10 +244,7 @@ func (c *RotateSession) rotate(tx *store.Tx, m Meta, s iam.Session) Rotation {
 		return Rotation{Session: s, Limited: true}
 	}
 	s.RecentRotations = recent
-	s.RotatedFrom = ""
-	if c.AuditDaily {
-		s.RotatedFrom = m.IP
-	}
+	s.RotatedFrom = c.auditedAddresses(m, s)
 	s.Previous, s.Refresh, s.Replay = c.Presented, c.Next, c.Replay
 	s.TokenID, s.Narrowed = c.TokenID, c.Narrowed
 	countToken(tx, m, &s, s.LastActivity)
@@ -260,10 +260,29 @@ func (c *RotateSession) rotate(tx *store.Tx, m Meta, s iam.Session) Rotation {
 	return Rotation{Session: s}
 }
 
-// repeatsAuditedRotation tells whether the audit log already has a rotation of the session from this day (UTC) and address.
+// repeatsAuditedRotation tells whether the audit log already has a rotation of the session from this day, and gains no address.
 func (c *RotateSession) repeatsAuditedRotation(m Meta, s iam.Session) bool {
+	return c.AuditDaily && rotatedToday(m, s) && s.RotatedFrom == c.auditedAddresses(m, s)
+}
+
+// auditedAddresses returns the session's RotatedFrom after this rotation.
+func (c *RotateSession) auditedAddresses(m Meta, s iam.Session) string {
+	recorded := strings.Fields(s.RotatedFrom)
+	switch {
+	case !c.AuditDaily:
+		return ""
+	case c.DailyAddresses == 0 || !rotatedToday(m, s):
+		return m.IP
+	case len(recorded) >= c.DailyAddresses || slices.Contains(recorded, m.IP):
+		return s.RotatedFrom
+	}
+	return strings.TrimSpace(s.RotatedFrom + " " + m.IP)
+}
+
+// rotatedToday goes by days in UTC.
+func rotatedToday(m Meta, s iam.Session) bool {
 	const day = 24 * time.Hour
-	return c.AuditDaily && s.RotatedFrom == m.IP && s.RotatedAt.Truncate(day) == m.At.Truncate(day)
+	return s.RotatedAt.Truncate(day) == m.At.Truncate(day)
 }
 
 func equal(a, b []byte) bool { return subtle.ConstantTimeCompare(a, b) == 1 }

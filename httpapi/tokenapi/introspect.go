@@ -10,6 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/state/view"
 )
 
@@ -105,6 +106,13 @@ func (a *API) introspect(x *engine.Exchange) error {
 			return err
 		}
 		*buffer = a.View.IntrospectFor(reader, (*buffer)[:0], r.token, x.Now)
+	}
+	if r.hintsRefresh && view.IsInactive(*buffer) {
+		if answer, err := a.OAuth.IntrospectRefreshToken(x.Context(), x.Caller, string(r.token)); err != nil {
+			return err
+		} else if answer != nil {
+			*buffer = append((*buffer)[:0], answer...)
+		}
 	}
 	if err := a.View.Damage(); err != nil {
 		return err
@@ -212,6 +220,7 @@ func (a *API) appendBatch(dst []byte, reader *iam.Client, tokens [][]byte, activ
 type introspection struct {
 	token                  []byte
 	clientID, clientSecret string
+	hintsRefresh           bool
 }
 
 func readIntrospection(x *engine.Exchange) (introspection, error) {
@@ -223,11 +232,12 @@ func readIntrospection(x *engine.Exchange) (introspection, error) {
 		if err != nil {
 			return introspection{}, err
 		}
-		return introspection{x.Form.Get("token"), string(x.Form.Get("client_id")), string(x.Form.Get("client_secret"))}, nil
+		hintsRefresh := string(x.Form.Get("token_type_hint")) == oauth.HintRefreshToken
+		return introspection{x.Form.Get("token"), string(x.Form.Get("client_id")), string(x.Form.Get("client_secret")), hintsRefresh}, nil
 	}
 	var r api.IntrospectRequest
 	err := x.Decode(&r, nil)
-	return introspection{[]byte(r.Token), r.ClientID, r.ClientSecret}, err
+	return introspection{[]byte(r.Token), r.ClientID, r.ClientSecret, r.TokenTypeHint == oauth.HintRefreshToken}, err
 }
 
 // jwks gives the public keys. Caches may keep them for a minute, which is well within the time that a

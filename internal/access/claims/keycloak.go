@@ -95,9 +95,11 @@ func ServiceAccount(state *store.Reader, client *iam.Client) *access.Subject {
 	return s
 }
 
-// ForService returns the further claims of a client's own token; nil unless it has KeycloakTokens.
+// ForService returns the further claims of a client's own token. If the client also signs people in, its mapped claims are meant for
+// them, and only KeycloakTokens adds them here.
 func ForService(state *store.Reader, client *iam.Client) map[string]any {
-	if !client.KeycloakTokens {
+	hasOwnClaims := len(client.Claims) > 0 && slices.Equal(client.GrantTypes(), []string{iam.GrantClientCredentials})
+	if !client.KeycloakTokens && !hasOwnClaims {
 		return nil
 	}
 	return For(AccessToken, state, ServiceAccount(state, client), Release{Client: client, Scope: []string{iam.ScopeProfile}}).ByName

@@ -172,8 +172,8 @@ func (s *Service) fillForService(m access.Moment, a authorization, c *token.Clai
 	rights, err := access.GrantService(m, a.client, a.ask)
 	c.Type, c.Subject, c.ID, c.Epoch = token.TypeService, a.client.ClientID, iam.NewID().String(), s.View.Epoch().Number
 	setRights(m, c, rights, nil, a.client)
+	c.Mapped = token.MembersOf(claims.ForService(m.State, a.client))
 	if a.client.KeycloakTokens {
-		c.Mapped = token.MembersOf(claims.ForService(m.State, a.client))
 		s.addKeycloakAudiences(c, a, claims.ServiceAccount(m.State, a.client))
 	}
 	return err

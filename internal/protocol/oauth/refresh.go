@@ -58,6 +58,9 @@ func (s *Service) rotateRefreshToken(ctx context.Context, r request, session iam
 	if r.client != nil {
 		cmd.ClientID = r.client.ClientID
 	}
+	if cmd.AuditDaily && r.client != nil && r.client.Type == iam.Confidential {
+		cmd.DailyAddresses = state.SinceVersion(s.State, 9, dailyAddresses(r))
+	}
 	cmd.Arrived = s.arrived(ctx, session, presented)
 	res, err := s.State.Propose(ctx, r.Origin, cmd)
 	if cmd.Arrived && iam.CodeOf(err) == iam.Conflict { // a node does not know of that yet, and goes by time alone
@@ -88,6 +91,16 @@ func (s *Service) rotateRefreshToken(ctx context.Context, r request, session iam
 	return committed{
 		session: rotation.Session, index: res.Index, refresh: string(issued), issued: max(rotation.Session.RotatedAt, rotation.ReissuedAt),
 	}, nil
+}
+
+// dailyAddresses is fsm.RotateSession.DailyAddresses for a confidential client. Its own address says nothing about the person, and
+// changes with the replica. A forwarded address may be the person's, or that of a replica behind a load balancer.
+func dailyAddresses(r request) int {
+	const own, forwarded = 1, 4
+	if r.Client.IsBackend(r.client) {
+		return own
+	}
+	return forwarded
 }
 
 // auditsRefreshesDaily ignores the node's own configuration. Only a stored setting shows that all nodes know the command's field.
