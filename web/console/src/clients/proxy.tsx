@@ -5,6 +5,7 @@ import { type Entered, Field, invalid, Lines, Select } from "../ui/form";
 import { Loaded } from "../ui/state";
 import { AccessFields, readAccess } from "./access";
 import type { Client } from "./client";
+import { proxyCallback } from "./kinds";
 import { InsecureRedirects, OpenPaths } from "./settings";
 
 // callbackOf makes a redirect URI of the address of a website.
