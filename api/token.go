@@ -129,7 +129,7 @@ type RevokeRequest struct {
 // IntrospectRequest checks whether a token is active (RFC 7662 §2.1).
 type IntrospectRequest struct {
 	Token         string `json:"token"`
-	TokenTypeHint string `json:"token_type_hint,omitzero"` // Keystone accepts this parameter but ignores it.
+	TokenTypeHint string `json:"token_type_hint,omitzero"` // With refresh_token, a client can also check its own refresh tokens.
 	ClientID      string `json:"client_id,omitzero"`
 	ClientSecret  string `json:"client_secret,omitzero"`
 }

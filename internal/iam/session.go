@@ -79,7 +79,8 @@ type Session struct {
 
 	// RecentRotations count toward the session's limit on refreshes.
 	RecentRotations RateWindow `cbor:"1560,keyasint,omitempty" since:"8"`
-	// RotatedFrom is the IP address of the last rotation, while Settings.AuditRefreshesDaily is on.
+	// RotatedFrom is the IP address of the last rotation, while Settings.AuditRefreshesDaily is on. For a confidential client, it lists
+	// the addresses that were audited on that day, separated by spaces.
 	RotatedFrom string `cbor:"1561,keyasint,omitempty" since:"8"`
 }
 
