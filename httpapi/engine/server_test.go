@@ -19,6 +19,7 @@ func TestIdleConnectionGetsEveryKindOfAnswer(t *testing.T) {
 	simnet.Run(t, func(t *testing.T, _ *simnet.Network) {
 		s := New(Config{Registry: prometheus.NewRegistry(), Logger: slog.New(slog.DiscardHandler)}, nil)
 		server := s.listener(func(*fasthttp.RequestCtx) {})
+		server.ErrorHandler = nil // ours needs a cluster
 		for headers, want := range map[string]int{
 			"Content-Length: 0":                         http.StatusOK,
 			"Content-Length: 2\r\nExpect: 100-continue": http.StatusContinue,
