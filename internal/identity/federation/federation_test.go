@@ -189,6 +189,26 @@ func TestLiesAreRefused(t *testing.T) {
 	}
 }
 
+func TestClocksMayDiffer(t *testing.T) {
+	u := newUpstream(t)
+	p := u.provider(iam.ProviderOIDC)
+	for _, c := range []struct {
+		claim    string
+		in       time.Duration
+		accepted bool
+	}{
+		{"exp", -time.Second, true},
+		{"exp", -time.Minute, true},
+		{"exp", -3 * time.Minute, false},
+		{"nbf", 4 * time.Minute, true},
+		{"nbf", time.Hour, false},
+	} {
+		if _, err := u.identify(t, p, true, jwt.MapClaims{c.claim: time.Now().Add(c.in).Unix()}); (err == nil) != c.accepted {
+			t.Errorf("%s in %s: %v", c.claim, c.in, err)
+		}
+	}
+}
+
 // TestKeyRotation: a new key of the provider is good as soon as the keys are fetched anew, and one that it does not publish never.
 func TestKeyRotation(t *testing.T) {
 	u := newUpstream(t)

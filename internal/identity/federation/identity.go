@@ -100,8 +100,14 @@ func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider,
 		return Identity{}, errors.New("the provider returned no ID token")
 	}
 	_, shared := iam.MicrosoftTenant(p.Issuer)
-	verifier := e.provider.Verifier(&oidc.Config{ClientID: p.ClientID, SkipIssuerCheck: shared, Now: func() time.Time { return s.Now().Std() }})
-	id, err := verifier.Verify(ctx, raw)
+	verifyAt := func(at time.Time) (*oidc.IDToken, error) {
+		return e.provider.Verifier(&oidc.Config{ClientID: p.ClientID, SkipIssuerCheck: shared, Now: func() time.Time { return at }}).Verify(ctx, raw)
+	}
+	id, err := verifyAt(s.Now().Std())
+	if _, expired := errors.AsType[*oidc.TokenExpiredError](err); expired {
+		// go-oidc has no leeway for exp. Setting its clock back for every token would shorten its leeway for nbf.
+		id, err = verifyAt(s.Now().Add(-skew).Std())
+	}
 	if err != nil {
 		return Identity{}, explainToken(err)
 	}
