@@ -188,7 +188,7 @@ func (s *Service) proveAndOpen(ctx context.Context, a Attempt, guess Guess) (iam
 		if a.SecondFactor != nil {
 			second, err = a.SecondFactor(ctx)
 		} else {
-			second, err = s.checkCode(ctx, a.Origin, user, a.Code)
+			second, err = s.checkCodeOnce(ctx, a, user)
 		}
 		proofs = append(proofs, second)
 	}

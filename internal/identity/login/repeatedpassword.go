@@ -1,10 +1,12 @@
 package login
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
@@ -39,7 +41,24 @@ func (s *Service) repeatsWrongPassword(a Attempt, user iam.User, known bool) boo
 	return false
 }
 
-// repeatedGuessError marks the refusal of a wrong password that has been counted before.
+// checkCodeOnce is checkCode for a sign-in. A VPN that reconnects repeats the code that it has used. A repetition is refused without a
+// comparison, or a guesser could repeat codes for free until the app shows one of them.
+func (s *Service) checkCodeOnce(ctx context.Context, a Attempt, user iam.User) (fsm.Proof, error) {
+	if a.byProtocol == nil {
+		return s.checkCode(ctx, a.Origin, user, a.Code)
+	}
+	key := quorum.Nobody(s.Web.Sign("wrong code", []byte(user.ID.String()+a.Code)))
+	if s.Limiter.RecordFailure(key, repetitionLockouts*s.codeLockout().For) > 1 {
+		return fsm.Proof{}, repeatedGuessError{s.wrongCode(a.Origin, user, 0)}
+	}
+	proof, err := s.checkCode(ctx, a.Origin, user, a.Code)
+	if err == nil || iam.CodeOf(err) != iam.InvalidGrant { // it may have to be sent again, as during an election
+		s.Limiter.Forget(key)
+	}
+	return proof, err
+}
+
+// repeatedGuessError marks the refusal of a wrong password or code that has been counted before.
 type repeatedGuessError struct{ error }
 
 // Unwrap returns the refusal.

@@ -50,3 +50,27 @@ func TestPhoneWithOldPasswordKeepsNobodyOut(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestRepeatedCodeCountsOnce(t *testing.T) {
+	w := withDevices(t)
+	seed, _ := w.enrol()
+	enter := func(code string) error {
+		return w.atDevice(login.Attempt{Client: "with-code", Password: alice.Password + code})
+	}
+	attempts := int(w.Settings().Lockout.Attempts)
+	for range 2 {
+		w.wait(time.Minute)
+		code := w.code(seed)
+		if err := enter(code); err != nil {
+			t.Fatal(err)
+		}
+		for range 2 * attempts {
+			w.refused(enter(code), iam.InvalidGrant)
+		}
+	}
+	for guess := range attempts - 1 {
+		w.refused(enter(fmt.Sprintf("%06d", guess)), iam.InvalidGrant)
+	}
+	w.wait(time.Minute)
+	w.refused(enter(w.code(seed)), iam.AccountLocked)
+}
