@@ -73,7 +73,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	api := httpapi.Config{
 		Config: engine.Config{
 			State: replica, OAuth: tokens, Login: people, View: memory, Store: n.store, Audit: n.audit,
-			Cluster:        clusterView{Node: n.cluster, memory: memory, current: &n.current, duties: duties, absences: new(alerts.Absences)},
+			Cluster:        clusterView{Node: n.cluster, memory: memory, current: &n.serves, duties: duties, absences: new(alerts.Absences)},
 			AllowedOrigins: c.AllowedOrigins, AllowedHosts: c.AllowedHosts, TrustedProxies: c.TrustedProxies,
 			Connections: c.Connections, BodyMemory: c.BodyMemory, Now: n.cluster.Now, Logger: c.Logger, Registry: n.registry(),
 			Leased: n.cluster.Leased, PendingSites: n.center.Pending,

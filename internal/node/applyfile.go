@@ -19,6 +19,15 @@ const (
 	lastApplyPause  = 30 * time.Second
 )
 
+// patientApplyPause is the pause up to which a new node waits for an error that mayPassSoon. That is about three seconds in all.
+const patientApplyPause = time.Second
+
+// mayPassSoon tells whether an attempt may have failed only because of an election, or because another node applied the same file.
+func mayPassSoon(err error) bool {
+	code := iam.CodeOf(err)
+	return code == iam.TemporarilyUnavailable || code == iam.Conflict || code == iam.PreconditionFailed
+}
+
 // applyAtStart applies the configuration file once the cluster works. A file that is refused does not stop the node: a typing error or
 // a missing secret must not sign everybody out at the next restart. The log and the doctor tell of it.
 func (n *Node) applyAtStart(ctx context.Context, memory *view.View) {
@@ -47,6 +56,9 @@ func (n *Node) applyUntilDone(ctx context.Context, memory *view.View) {
 				return
 			}
 			n.applyFailed.Store(err != nil)
+			if !mayPassSoon(err) || pause > patientApplyPause {
+				n.serves.Store(true)
+			}
 			if err == nil {
 				for _, note := range done.Notes {
 					log.Warn(note)

@@ -227,6 +227,7 @@ type Node struct {
 
 	endApply    func()      // ends applyAtStart
 	applyFailed atomic.Bool // its last attempt did
+	serves      atomic.Bool // the node is current, and has tried the file if it began without data
 
 	given    Config // as Start got it, for the node that Heal starts
 	damage   atomic.Pointer[error]
@@ -309,6 +310,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	if err != nil {
 		return fmt.Errorf("the data in %s cannot be used: %w", c.DataDir, err)
 	}
+	awaitsApply := c.ApplyFile != "" && memory.Settings().Version == 0
 	n.agreement = &agreement{config: c, view: memory}
 	n.agreement.tell()
 	machine, err := fsm.New(fsm.Config{
@@ -349,6 +351,9 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	go func() {
 		if n.cluster.WaitReady(context.WithoutCancel(ctx)) == nil {
 			n.current.Store(true)
+			if !awaitsApply {
+				n.serves.Store(true)
+			}
 		}
 	}()
 	duties := &leader.Jobs{

@@ -50,13 +50,13 @@ func TestNodesApplyAtStart(t *testing.T) {
 	write("billing.secret", secrets["CLIENT"]+"\r\n")
 	c := testcluster.StartWith(t, 3, func(c *node.Config) { c.ApplyFile, c.Logger = path, slog.New(slog.NewTextHandler(log, nil)) })
 	s := site{c, t, c.Nodes[0].Operator()}
+	_, err := s.token("billing", "CLIENT") // as soon as the nodes are ready
+	must(t, err)
 	log.await(t, "changed=2 unchanged=0", 1)
 	log.await(t, "changed=0 unchanged=2", 2)
 	if dump := s.dump(); strings.Count(dump, "crm.invalid") != 1 {
 		t.Fatalf("three nodes have made\n%s", dump)
 	}
-	_, err := s.token("billing", "CLIENT")
-	must(t, err)
 
 	// A mistake keeps no node from serving, and needs no further restart.
 	n := c.Followers()[0]
@@ -78,4 +78,14 @@ func TestNodesApplyAtStart(t *testing.T) {
 		t.Error("the doctor does not know of the correction")
 	}
 	c.WaitAgreed()
+}
+
+func TestNewClusterServesDespiteAWrongFile(t *testing.T) {
+	t.Parallel()
+	c := testcluster.StartWith(t, 1, func(c *node.Config) { c.ApplyFile = filepath.Join(t.TempDir(), "missing.yaml") })
+	checkup, err := c.Nodes[0].Operator().Doctor(t.Context())
+	must(t, err)
+	if !slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool { return f.Code == "apply_failed" }) {
+		t.Error("the node was ready before it had tried the file")
+	}
 }
