@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"slices"
+	"time"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -323,7 +324,8 @@ func (b *importing) owesGuardedMark(row ImportedUser) bool {
 	return row.GuardedAccess && marksFormerAccess(b.m) && b.tx.RuleMarks(row.User.ID).Guarded == 0
 }
 
-const formerProtectionTime = access.FormerProtectionTime
+// formerProtectionTime leaves time to notice a wrong removal and to undo it.
+const formerProtectionTime = 30 * 24 * time.Hour
 
 // keepFormerMembersProtected follows a command of a service that can't override protection. Whoever has its secret could otherwise take
 // somebody out of a protected group, reset the password, and wait until the person is added again.
@@ -349,9 +351,12 @@ func keepFormerMembersProtected(tx *store.Tx, m Meta, cmd Command, before *store
 // ruleFormerNamesStayProtected: a protected name, or what an application was told only about protected people, stays protected for a while.
 const ruleFormerNamesStayProtected versionRule = 8
 
-// keepFormerNamesProtected follows every command, because applications may still give access by such a name.
+// ruleFormerNamesAreFree withdraws ruleFormerNamesStayProtected.
+const ruleFormerNamesAreFree versionRule = 9
+
+// keepFormerNamesProtected follows every command of version 8. Only nodes of release 0.7.0 refuse anything because of these marks.
 func keepFormerNamesProtected(tx *store.Tx, m Meta, before *store.Reader, changes []store.Change) {
-	if !m.Has(ruleFormerNamesStayProtected) {
+	if !m.Has(ruleFormerNamesStayProtected) || m.Has(ruleFormerNamesAreFree) {
 		return
 	}
 	for _, c := range changes {

@@ -20,9 +20,18 @@ func momentOf(tx *store.Tx, m Meta) access.Moment {
 // ruleStaffDoOrdinaryWork: an end date limits its holder's links, codes and invitations only if they lead to protected access.
 const ruleStaffDoOrdinaryWork versionRule = 8
 
+// ruleStaffReplaceFactors: the setup codes and one-time codes of staff with an end date work for protected people who stay longer.
+const ruleStaffReplaceFactors versionRule = 9
+
 // momentIn is momentOf for any state, such as the one before the command.
 func momentIn(r *store.Reader, m Meta) access.Moment {
-	return access.Moment{State: r, Now: m.At, Version: m.Version, EarlierStaffRule: !m.Has(ruleStaffDoOrdinaryWork)}
+	return access.Moment{
+		State:            r,
+		Now:              m.At,
+		Version:          m.Version,
+		EarlierStaffRule: !m.Has(ruleStaffDoOrdinaryWork),
+		EarlierCodeRule:  !m.Has(ruleStaffReplaceFactors),
+	}
 }
 
 // admitLogin returns the user and the strength of their login, if every proof is still valid and the user is admitted. clientID is "" for a

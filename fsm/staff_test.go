@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -29,6 +30,51 @@ func TestLinkOfStaffWithAnEndDate(t *testing.T) {
 			t.Errorf("protected %t: %v", protected, refusal)
 		}
 	}
+}
+
+func TestSetupCodeOfStaffWithAnEndDate(t *testing.T) {
+	m := peopled(t)
+	m.hireStaff()
+	m.do(&ChangeSettings{Settings: siteSettings()})
+	m.do(&PutRole{Role: iam.Role{ID: roleUser, Name: iam.RoleUser, Protected: true}})
+	m.doAs(modelAppointee.String(), &ResetFactors{User: bob, SetupCode: [32]byte(digest(7))})
+	m.do(&AddFactor{Factor: iam.Factor{User: bob, ID: id('f', 1), Kind: iam.FactorTOTP, Seed: []byte("seed"), Step: 1}, FactorCode: digest(7)})
+	if m.userOf(bob).AwaitsFactor {
+		t.Error("the account still waits for a factor")
+	}
+}
+
+// TestPreviousCommandVersion replays these changes, and so compares the marks of command version 8 with those of its release.
+func TestChangesOfProtectedApplicationsLeaveNoMarks(t *testing.T) {
+	m := peopled(t)
+	m.hireStaff()
+	treasury := iam.Role{ID: id('r', 30), Name: "treasury", Protected: true}
+	m.do(&PutRole{Role: treasury})
+	reserved := []iam.ClaimCase{{Role: treasury.ID, Value: "cash"}}
+	claims := []iam.Claim{
+		{Name: "teams", From: "groups", When: reserved},
+		{Name: "teams", From: "email"},
+		{Name: "teams", When: reserved},
+		{Name: "groups", When: []iam.ClaimCase{{Role: treasury.ID, Value: "treasury"}}},
+		{Name: "groups", When: reserved, Value: "cash"},
+	}
+	for first := range claims {
+		c := program(40+first, fmt.Sprint("wages", first))
+		c.Audiences = []string{"pay"}
+		c.Claims = claims[first : first+1]
+		m.do(&CreateClient{Client: c})
+		for next := range claims {
+			c.Claims = claims[next : next+1]
+			c.AllowedRoles = []iam.ID{treasury.ID}[:next%2]
+			m.doAs(modelAppointee.String(), &UpdateClient{Client: c})
+		}
+		m.do(&DeleteClient{ID: c.ID})
+	}
+	m.view(func(r *store.Reader) {
+		if marks := r.RuleMarks(access.NameSubject("cash")); marks.ProtectedUntil != 0 {
+			t.Errorf("the value is still reserved: %+v", marks)
+		}
+	})
 }
 
 func TestResetKeepsTheAppAfterTheInviterLeft(t *testing.T) {
@@ -79,7 +125,7 @@ func TestProtectedResetIgnoresTheInvitersDeparture(t *testing.T) {
 	}
 }
 
-func TestFormerNameStaysProtected(t *testing.T) {
+func TestFormerNameIsFree(t *testing.T) {
 	for _, protected := range []bool{false, true} {
 		m := peopled(t)
 		role := iam.Role{ID: id('r', 30), Name: "treasury", Protected: protected}
@@ -89,7 +135,7 @@ func TestFormerNameStaysProtected(t *testing.T) {
 		m.do(&DeleteRole{ID: role.ID})
 		m.view(func(r *store.Reader) {
 			for _, name := range []string{"Treasury", "cashiers"} {
-				if until := r.RuleMarks(access.NameSubject(name)).ProtectedUntil; (until > m.now) != protected {
+				if until := r.RuleMarks(access.NameSubject(name)).ProtectedUntil; until != 0 {
 					t.Errorf("protected %t: %s is protected until %d", protected, name, until)
 				}
 			}

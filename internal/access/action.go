@@ -92,11 +92,13 @@ type actionRule struct {
 var (
 	// takesAway is for actions that can only take access away. Otherwise whoever manages users could lock the administrators out.
 	takesAway = []check{userNotAbove}
-	// givesAccess is for actions that give an account's access back, or free its name for an account of the actor's own.
-	givesAccess = []check{holdsAllOfUser}
+	// givesAccess is for actions that give an account's access back.
+	givesAccess = []check{holdsAllOfUserNow}
 	// opensAccount is for actions after which the actor could sign in as the person. Nobody does these to their own account, or a
 	// stolen token would be enough to keep it.
 	opensAccount = []check{notOwnAccount, holdsAllOfUser}
+	// replacesFactor is opensAccount for actions that leave the password alone.
+	replacesFactor = []check{notOwnAccount, holdsAllOfUserNow, codeOutlastsMaker}
 )
 
 // actionRules has one row for each action. It is set in init because some checks look up the rules of other actions.
@@ -125,11 +127,11 @@ func init() {
 		{SetPassword, aUser, users, "reset %s's password", opensAccount},
 		{CreateSetupLink, aUser, users, "create an invitation or a reset link for %s", opensAccount},
 		{RevokeSetupLink, aUser, users, "withdraw the invitation or reset link of %s", takesAway},
-		{CreateSetupCode, aUser, users, "create a setup code for %s", opensAccount},
-		{RemoveFactors, aUser, users, "remove the second factors of %s", opensAccount},
+		{CreateSetupCode, aUser, users, "create a setup code for %s", replacesFactor},
+		{RemoveFactors, aUser, users, "remove the second factors of %s", replacesFactor},
 		{CreateUserKey, aUser, users, "create an API key or a device password for %s", opensAccount},
 		{RevokeUserKey, aUser, users, "revoke the API keys or device passwords of %s", takesAway},
-		{CreateOneTimeCode, aUser, users, "create a one-time code for %s", opensAccount},
+		{CreateOneTimeCode, aUser, users, "create a one-time code for %s", replacesFactor},
 		{LockUser, aUser, users, "lock the account of %s", []check{notOwnTerms, userNotAbove}},
 		{OffboardUser, aUser, users, "off-board %s", []check{notOwnTerms, userNotAbove, couldRemoveAllMemberships, couldUnprotect}},
 		// A name or number can be that of a host's own administrator, whom no role or group of Keystone describes.
@@ -147,10 +149,8 @@ func init() {
 		{CreateClientKey, aClient, clients, "create an API key for %s", []check{holdsAllOfClient}},
 		{RevokeClientKey, aClient, clients, "revoke the API keys of %s", []check{clientNotAbove}},
 
-		{CreateGroup, newRow, iam.ScopeWriteRoles, "create %s", []check{givenToGroup, givenToGroupEnds, givenByGroupNameEnds}},
-		{UpdateGroup, aGroup, iam.ScopeWriteRoles, "change %s", []check{
-			givenToGroup, changedGroupFields, givenToGroupEnds, givenByGroupNameEnds, givenByLeavingProtectionEnds, groupKeepsFactorRule,
-		}},
+		{CreateGroup, newRow, iam.ScopeWriteRoles, "create %s", []check{givenToGroup, givenToGroupEnds}},
+		{UpdateGroup, aGroup, iam.ScopeWriteRoles, "change %s", []check{givenToGroup, changedGroupFields, givenToGroupEnds, groupKeepsFactorRule}},
 		{AdministerGroup, aGroup, roles, "change the name, roles, parents or provider of %s", []check{groupNotAbove, decidesForMembers}},
 		{DeleteGroup, aGroup, roles, "delete %s", []check{couldRemoveMembers, groupNotAbove, deletionKeepsFactorRule}},
 		{ChangeMembers, aGroup, users, "change the members of %s", []check{memberNotAbove, memberNotProvided, memberStaysProtected}},

@@ -16,6 +16,8 @@ type Moment struct {
 	Settings func() iam.Settings
 	// EarlierStaffRule is set by commands before version 8, which limit staff with an end date differently; see earlierstaff.go.
 	EarlierStaffRule bool
+	// EarlierCodeRule is set by commands before version 9; see codeOutlastsMaker.
+	EarlierCodeRule bool
 
 	protection *Protection // see ForManyDecisions
 }

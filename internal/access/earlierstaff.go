@@ -22,6 +22,19 @@ func (a *Actor) linkOutlastsMaker(rule actionRule, t Target) *obstacle {
 	return afterwards.obstacleTo(rule, t)
 }
 
+// codeOutlastsMaker is the rule of command version 8. Requests follow it too until the upgrade is finished, because the commands would
+// not accept the code.
+func codeOutlastsMaker(a *Actor, t Target) *obstacle {
+	if !a.hasEnds() {
+		return nil
+	}
+	isUpgrading := a.at.Version == Latest && a.at.State.ActiveCommands() == 8
+	if !a.at.EarlierCodeRule && !isUpgrading {
+		return nil
+	}
+	return a.cannotOutlastProtectionOf(t.user)
+}
+
 // invitationOutlastsMaker tells whether an administrator is limited like a temporary manager.
 func (a *Actor) invitationOutlastsMaker(i iam.Invitation) bool {
 	return a.at.endDateLimitsOrdinaryWork() && a.losesUserAdministration(i.Until)

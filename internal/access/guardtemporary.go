@@ -147,7 +147,7 @@ func givenByUnlockingEnds(a *Actor, t Target) *obstacle {
 	if t.user.LockedUntil != iam.LockedByAdministrator {
 		return nil
 	}
-	return cmp.Or(a.cannotOutlastAs(t.user), a.cannotOutlastProtectionOf(t.user))
+	return a.cannotOutlastAs(t.user)
 }
 
 // givenToMemberEnds passes for a target without a member.
@@ -192,14 +192,14 @@ func givenToGroupEnds(a *Actor, t Target) (o *obstacle) {
 	return o
 }
 
-// givenToClientEnds checks the fields of a client that give sudo or a protected application, or lead to administrators' tokens or passkeys.
+// givenToClientEnds checks the fields of a client that give sudo or a protected role, or lead to administrators' tokens or passkeys.
 func givenToClientEnds(a *Actor, t Target) *obstacle {
 	if !a.hasEnds() {
 		return nil
 	}
 	old, next := t.client, t.nextClient
 	if given := a.protection.givenByClient(old, next); given != "" && a.losesClientAdministration() {
-		return forbidden("no end date", "you have your permissions only for a limited time, and %s", given)
+		return outlastsGiver(given)
 	}
 	widened := old.ThirdParty || gainsTokenSource(old, next) || (next.WildcardRedirects && !old.WildcardRedirects)
 	getsTokens := widened && !next.ThirdParty
@@ -210,6 +210,20 @@ func givenToClientEnds(a *Actor, t Target) *obstacle {
 		return a.cannotOutlast(a.rightsOf(next), noEnd)
 	}
 	return nil
+}
+
+// givenByClient names the protected access that a change of a client gives, or returns "".
+func (p *Protection) givenByClient(old, next iam.Client) string {
+	newSudoGroup := next.SudoGroup != old.SudoGroup && !next.SudoGroup.IsZero()
+	if newSudoGroup && (!old.ID.IsZero() || !p.isSudoGroup(next.SudoGroup)) { // a new client for a sudo group only adds hosts
+		return "sudo for the group's members"
+	}
+	for _, id := range iam.Without(next.ServiceRoles, old.ServiceRoles) {
+		if role, _ := p.r.Role(id); role.Protected {
+			return "the protected role " + quoted(role.Name)
+		}
+	}
+	return ""
 }
 
 // holdsScopesForGood is for actions that can give any scope.

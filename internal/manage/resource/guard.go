@@ -52,8 +52,3 @@ func (s *Service) mayChangeRole(by iam.Permissions, old, next iam.Role, scopes s
 		return access.MayGiveForGood(actor, "make this change to the role", iam.Without(scopes.names, scopes.was))
 	})
 }
-
-// mayNameRole asks access.MayNameRole about this node's state.
-func (s *Service) mayNameRole(by iam.Permissions, old, next iam.Role) error {
-	return s.State.Read(func(r *store.Reader) error { return access.MayNameRole(s.actor(r, by), old, next) })
-}

@@ -55,7 +55,7 @@ func (s *Service) planRole(ctx context.Context, by iam.Permissions, old iam.Role
 	if _, shadows := s.groupNamed(next.Name); shadows && next.Name != old.Name && !by.Grants(iam.ScopeAdminRoles) {
 		err = cmp.Or(err, errShadowsGroup())
 	}
-	return p, cmp.Or(err, s.mayNameRole(by, old, next), by.MayGive(iam.Without(scopes.names, scopes.was)), cmd.Validate())
+	return p, cmp.Or(err, by.MayGive(iam.Without(scopes.names, scopes.was)), cmd.Validate())
 }
 
 func errShadowsGroup() error {
@@ -88,7 +88,7 @@ func permitForHolders(by iam.Permissions, old, next iam.Role, scopes scopeList) 
 func (s *Service) DeleteRole(ctx context.Context, e Edit, key string) (uint64, error) {
 	res, err := s.Roles().edit(ctx, e, key, func(old iam.Role) (fsm.Command, error) {
 		err := s.State.Read(func(r *store.Reader) error { return e.By.MayAlter(r.ScopeNames(old.Scopes)) })
-		return &fsm.DeleteRole{ID: old.ID, IfVersion: old.Version}, cmp.Or(err, s.mayNameRole(e.By, old, iam.Role{}))
+		return &fsm.DeleteRole{ID: old.ID, IfVersion: old.Version}, err
 	})
 	return res.Index, err
 }

@@ -35,6 +35,9 @@ func (h helped) mayBeOpenedBy(role string) bool {
 	return h.sudo == noTerm || (role == "admin" && h.sudo == shorterTerm)
 }
 
+// mayBeRestoredBy is for enabling, unlocking and resetting factors, which an end date does not limit.
+func (h helped) mayBeRestoredBy(role string) bool { return h.sudo == noTerm || role == "admin" }
+
 func (h helped) resetNeedsCode(passwordIsLost bool) bool {
 	return h.needsFactor || h.awaitsCode || (h.hasApp && (h.disabled || h.passwordLost)) || (passwordIsLost && h.inDirectory)
 }
@@ -155,10 +158,10 @@ func (w *staffWork) toggleStrictRole() {
 }
 
 func (w *staffWork) toggleAccount() {
-	done := w.granted(w.staff["admin"].UpdateUser(w.ctx, w.of.name, api.UpdateUserRequest{IsActive: new(w.disabled)}))
-	if w.expect("staff disable or enable", done, !w.disabled || w.mayBeOpenedBy("admin")) {
-		w.disabled = !w.disabled
-	}
+	w.must(w.staff["admin"].LockUser(w.ctx, w.of.name))
+	w.must(w.staff["admin"].UnlockUser(w.ctx, w.of.name))
+	w.must(w.staff["admin"].UpdateUser(w.ctx, w.of.name, api.UpdateUserRequest{IsActive: new(w.disabled)}))
+	w.disabled = !w.disabled
 }
 
 func (w *staffWork) loseApp() {
@@ -173,7 +176,8 @@ func (w *staffWork) loseApp() {
 	default:
 		_, err = w.staff[role].ResetUserFactors(w.ctx, w.of.name)
 	}
-	if !w.expect("staff take a report", w.granted(nil, err), w.mayBeOpenedBy(role)) {
+	may := w.mayBeOpenedBy(role) || (!withPassword && w.mayBeRestoredBy(role))
+	if !w.expect("staff take a report", w.granted(nil, err), may) {
 		return
 	}
 	if w.hasApp && !w.resetNeedsCode(false) {
