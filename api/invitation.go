@@ -35,6 +35,7 @@ type GroupInvitation struct {
 	QRCode  string `json:"qr_svg,omitzero"`   // the link as a QR code, an SVG document
 	Code    string `json:"code,omitzero"`     // A short code that can be typed instead of opening the link.
 	CodeURL string `json:"code_url,omitzero"` // The URL of the page on which the person types the short code.
+	Sheet   Sheet  `json:"sheet,omitzero"`    // The texts for printing the invitation, shown only when it is created.
 }
 
 // GroupInvitations are the group invitations that the caller may see, oldest first.

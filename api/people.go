@@ -86,4 +86,6 @@ type PasswordSet struct {
 	// The generated password. It is shown only once, because only its hash is stored.
 	TemporaryPassword  string `json:"temporary_password,omitzero"`
 	SessionsTerminated int    `json:"sessions_terminated"`
+	// Which second factors, SSH keys and connected accounts were removed with the old password. Absent if none were.
+	Warning string `json:"warning,omitzero"`
 }

@@ -35,6 +35,21 @@ type SetupLink struct {
 	Code string `json:"code,omitzero"`
 	// The URL of the page on which the person types the short code.
 	CodeURL string `json:"code_url,omitzero"`
+	// Which second factors, SSH keys and connected accounts the person loses by using the link. Absent if they lose none.
+	Warning string `json:"warning,omitzero"`
+	// The texts for printing the link. Absent if the link was emailed.
+	Sheet Sheet `json:"sheet,omitzero"`
+}
+
+// Sheet has the texts of a printed invitation or reset link, in the language that an email with the link would have.
+type Sheet struct {
+	Language  string `json:"language"`           // A language tag, such as `en`.
+	Direction string `json:"direction"`          // Either `ltr` or `rtl`.
+	Heading   string `json:"heading"`            // The heading of the page.
+	Recipient string `json:"recipient,omitzero"` // A sentence with the username. Absent for an invitation to groups.
+	AboveCode string `json:"above_code"`         // The sentence above the short code.
+	AboveLink string `json:"above_link"`         // The sentence above the QR code and the link.
+	Terms     string `json:"terms"`              // How often and until when the link works.
 }
 
 // The states of an email.

@@ -118,6 +118,9 @@ func (c *Client) WithReceipt(into *api.Effective) *Client {
 // WithConsistency returns a client that requests a consistency level: "strict", "local" or "bounded; ms=500".
 func (c *Client) WithConsistency(level string) *Client { return c.with("Keystone-Consistency", level) }
 
+// WithLanguage returns a client that asks for emails and printed invitations in a language, such as "de". A user's own locale wins.
+func (c *Client) WithLanguage(tag string) *Client { return c.with("Accept-Language", tag) }
+
 func (c *Client) with(name, value string) *Client {
 	changed := *c
 	changed.header = c.header.Clone()

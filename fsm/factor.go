@@ -107,6 +107,7 @@ func (c *AddFactor) apply(tx *store.Tx, m Meta) (any, error) {
 	c.spendCode(tx, u)
 	tx.DeleteTicket(iam.FactorCode, u.ID)
 	setAwaitsFactor(tx, m, u.ID, false)
+	setMailResetHeld(tx, u.ID, false)
 	if u.AwaitsFactor && !ownerOf(tx, m, u).IsDirectory() {
 		setPasswordLost(tx, m, u.ID, false)
 	}
@@ -227,6 +228,8 @@ type ResetFactors struct {
 	User iam.ID `cbor:"1,keyasint"`
 	// SetupCode is the digest of a code without which the user can't set up the next factor; zero if they need none.
 	SetupCode [sha256.Size]byte `cbor:"740,keyasint,omitzero"`
+	// HoldMailReset sets iam.RuleMarks.MailResetHeld, if the user had a second factor.
+	HoldMailReset bool `cbor:"1680,keyasint,omitempty" since:"9"`
 }
 
 // Kind implements Command.
@@ -245,7 +248,8 @@ func (c *ResetFactors) event() Event { return Event{"factor.reset", c.User.Strin
 func (c *ResetFactors) Validate() error { return nil }
 
 func (c *ResetFactors) apply(tx *store.Tx, m Meta) (any, error) {
-	if _, ok := tx.User(c.User); !ok {
+	u, ok := tx.User(c.User)
+	if !ok {
 		return nil, noUser()
 	}
 	if c.hasSetupCode() {
@@ -253,6 +257,9 @@ func (c *ResetFactors) apply(tx *store.Tx, m Meta) (any, error) {
 			return nil, err
 		}
 		granted(tx, m, "factor.setup_code_created", c.User.String(), []string{"reset"})
+	}
+	if c.HoldMailReset && access.HasFactorToReset(&tx.Reader, u) {
+		setMailResetHeld(tx, u.ID, true)
 	}
 	setAwaitsFactor(tx, m, c.User, c.hasSetupCode())
 	noteFactorReset(tx, m, c.User)
@@ -266,6 +273,13 @@ func setAwaitsFactor(tx *store.Tx, m Meta, user iam.ID, awaits bool) {
 	if u, _ := tx.User(user); u.AwaitsFactor != awaits {
 		u.AwaitsFactor, u.UpdatedAt, u.Version = awaits, m.At, m.Index
 		tx.PutUser(u)
+	}
+}
+
+func setMailResetHeld(tx *store.Tx, user iam.ID, held bool) {
+	if marks := tx.RuleMarks(user); marks.MailResetHeld != held {
+		marks.MailResetHeld = held
+		tx.PutRuleMarks(marks)
 	}
 }
 

@@ -32,6 +32,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	}
 	memo.Sessions, memo.Factors, memo.Ends, memo.PasswordChangedAt = row.Sessions, row.Factors, row.Ends, row.PasswordChangedAt
 	memo.Losses = row.Losses
+	memo.MailResetHeld = row.MailResetHeld
 	was = f.withoutUndoneActs(was, *memo)
 	for _, p := range row.Passkeys {
 		memo.Passkeys = append(memo.Passkeys, p.ID)

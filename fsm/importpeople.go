@@ -171,6 +171,7 @@ func (b *importing) merged(row ImportedUser, old iam.User, exists bool, p *colum
 		source := u
 		b.alignPasswordDate(&old, row, rec)
 		u = b.changedUser(old, source, changed)
+		b.extendBesideLocale(&u, source, rec.Marks)
 		b.addFirstAttributes(&u, source, rec.Marks)
 		if b.outlivesSource(old, row, *rec) {
 			takeUnsupportedHash(&u, source)

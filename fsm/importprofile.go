@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -50,8 +51,22 @@ func verifiedAddressMark(address string) [markBytes]byte {
 	return markAt(p.marks, 0)
 }
 
+// ruleLocaleYieldsToImports: a locale alone, which people get when they set up their account, keeps nothing of a source's profile out.
+const ruleLocaleYieldsToImports versionRule = 9
+
+// extendBesideLocale takes the first phone number, locale or attributes that a source has for a user who has only a locale here.
+func (b *importing) extendBesideLocale(u *iam.User, source iam.User, marks []byte) {
+	rest := u.Profile
+	rest.Locale = ""
+	if len(marks) > userExtension*markBytes || rest.Extended() || !b.m.Has(ruleLocaleYieldsToImports) {
+		return
+	}
+	source.Locale = cmp.Or(source.Locale, u.Locale)
+	u.Profile = u.WithExtension(source.Profile)
+}
+
 // addFirstAttributes adds the first attributes that a source has for a user. The user's profile is otherwise left alone if it was
-// extended here, for example with a language, and a restriction such as a login shell would be lost. Attributes that were set here stay.
+// extended here, for example with a phone number, and a restriction such as a login shell would be lost. Attributes that were set here stay.
 func (b *importing) addFirstAttributes(u *iam.User, source iam.User, marks []byte) {
 	if !b.m.Has(ruleFirstAttributesAreAdded) || len(marks) > userExtension*markBytes || len(source.Attributes) == 0 {
 		return

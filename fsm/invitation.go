@@ -107,6 +107,7 @@ type Newcomer struct {
 	Email        string `cbor:"2,keyasint,omitempty"`
 	DisplayName  string `cbor:"3,keyasint,omitempty"`
 	PasswordHash string `cbor:"4,keyasint"`
+	Locale       string `cbor:"1680,keyasint,omitempty" since:"9"`
 }
 
 // Kind implements Command.
@@ -137,7 +138,7 @@ func (c *AcceptInvitation) Validate() error {
 func (c *AcceptInvitation) newUser() iam.User {
 	n := c.Newcomer
 	return iam.User{
-		ID: c.User, Username: n.Username, Email: n.Email, PasswordHash: n.PasswordHash, Profile: iam.Profile{DisplayName: n.DisplayName},
+		ID: c.User, Username: n.Username, Email: n.Email, PasswordHash: n.PasswordHash, Profile: iam.Profile{DisplayName: n.DisplayName, Locale: n.Locale},
 		Active: true, Holder: iam.HolderRegistrant,
 	}
 }

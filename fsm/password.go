@@ -43,6 +43,9 @@ func (p NewPassword) set(tx *store.Tx, m Meta, u iam.User) {
 	tx.PutUser(u)
 	tx.DeleteTicket(iam.ResetPassword, u.ID)
 	tx.DeleteTicket(iam.ChangeEmail, u.ID)
+	if !iam.Unusable(p.Hash) {
+		setMailResetHeld(tx, u.ID, false)
+	}
 }
 
 // ChangePassword changes the password of a user who has entered the current one. Invariant: the user's other sessions end, because somebody

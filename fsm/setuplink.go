@@ -106,6 +106,8 @@ type RedeemSetupLink struct {
 	User     iam.ID       `cbor:"2,keyasint"`           // as in ResetPassword
 	Password *NewPassword `cbor:"3,keyasint,omitempty"` // or
 	Passkey  *iam.Factor  `cbor:"4,keyasint,omitempty"`
+	// Locale is the language in which the person used the link. It fills an empty one of the account.
+	Locale string `cbor:"1680,keyasint,omitempty" since:"9"`
 }
 
 // Kind implements Command.
@@ -123,6 +125,9 @@ func (c *RedeemSetupLink) event() Event {
 
 // Validate implements Command.
 func (c *RedeemSetupLink) Validate() error {
+	if wrong := (&iam.Profile{Locale: c.Locale}).CheckExtension(); len(wrong) > 0 {
+		return wrong[0]
+	}
 	switch {
 	case len(c.Digest) != sha256.Size:
 		return BadTicket()
@@ -157,6 +162,10 @@ func (c *RedeemSetupLink) apply(tx *store.Tx, m Meta) (any, error) {
 		f := *c.Passkey
 		f.CreatedAt, f.LastUsed, f.Index = m.At, 0, m.Index
 		tx.PutFactor(f)
+		setMailResetHeld(tx, u.ID, false)
+	}
+	if u.Locale == "" && !u.Fed { // a site can't change the center's profiles
+		u.Locale = c.Locale
 	}
 	password.afresh(tx, m, u) // ending the sessions also deletes the link
 	granted(tx, m, "setup_link.used", u.ID.String(), []string{"link"})

@@ -103,6 +103,7 @@ func (a *API) createGroupInvitation(ctx context.Context, x *engine.Exchange, in 
 		return nil
 	})
 	out.URL, out.QRCode, out.Code, out.CodeURL = issued.URL, issued.QR.SVG(), issued.Code, issued.CodeURL
+	out.Sheet = a.Login.Letters().To(x.Origin(), iam.User{}).SheetOfInvitation(out)
 	return out, err
 }
 

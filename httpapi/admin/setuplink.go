@@ -18,7 +18,7 @@ func (a *API) setupLinkRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Create an invitation or a reset link", ID: "createSetupLink", Success: "The link, which is shown only once.", InPath: "The user's id.", Fails: []iam.Code{iam.Conflict},
 				Text: "The user opens the link to choose a password or a passkey. Until then, the account does not change. " +
-					"A user who has a second factor must still use it. The link works only once, and replaces any earlier link.\n\n" +
+					"A user who has a second factor must still use it, unless the field `warning` says that it is removed. The link works only once, and replaces any earlier link.\n\n" +
 					"To email the link, set the field `send_email`. The request then waits up to three seconds for the mail server. " +
 					"The field `delivery` in the response says whether the email was sent.\n\n" +
 					"You need the same permissions as for setting the user's password.",
@@ -49,6 +49,7 @@ func (a *API) createSetupLink(ctx context.Context, x *engine.Exchange, r api.Set
 
 func describeSetupLink(link accounts.SetupLink) (out api.SetupLink, err error) {
 	out = api.SetupLink{Purpose: api.SetupReset, Username: link.User.Username, URL: link.URL, ExpiresAt: link.ExpiresAt.Std()}
+	out.Warning = link.Loss.Warning()
 	if link.Invitation {
 		out.Purpose = api.SetupInvitation
 	}
@@ -57,6 +58,7 @@ func describeSetupLink(link accounts.SetupLink) (out api.SetupLink, err error) {
 		return out, nil
 	}
 	out.Code, out.CodeURL = link.Code, link.CodeURL
+	out.Sheet = link.Language.SheetOfLink(out)
 	out.QRCode, err = link.QRCode()
 	return out, err
 }

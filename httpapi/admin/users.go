@@ -193,7 +193,12 @@ func (a *API) setPassword(ctx context.Context, x *engine.Exchange, r api.SetPass
 	if err != nil {
 		return api.PasswordSet{}, err
 	}
-	made, ended, index, err := a.Accounts.SetPassword(ctx, t, r.NewPassword, r.MustChangePassword)
+	done, index, err := a.Accounts.SetPassword(ctx, t, r.NewPassword, r.MustChangePassword)
 	x.Reflects(index)
-	return api.PasswordSet{Message: "Password reset successfully", TemporaryPassword: made, SessionsTerminated: ended}, err
+	return api.PasswordSet{
+		Message:            "Password reset successfully",
+		TemporaryPassword:  done.Generated,
+		SessionsTerminated: done.Ended,
+		Warning:            done.Loss.Warning(),
+	}, err
 }

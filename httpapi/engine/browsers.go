@@ -2,12 +2,15 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"html"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/protocol/hosted"
+	"github.com/keystone-auth/keystone/web/pages"
 )
 
 // isNavigation tells whether a browser will display the response as a page.
@@ -27,7 +30,7 @@ func (x *Exchange) isNavigation() bool {
 
 // refusalPage loads nothing, because a proxy may show it at the host of a website.
 const refusalPage = `<!doctype html>
-<html lang="en">
+<html lang="%[7]s" dir="%[8]s">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
@@ -36,29 +39,57 @@ const refusalPage = `<!doctype html>
 <main>
 <h1>%[1]s</h1>
 <p id="fault">%[2]s</p>
-%[3]s<p><small>Error %[4]d (%[5]s), request %[6]s</small></p>
+%[3]s<p lang="en" dir="ltr"><small>%[9]sError %[4]d (%[5]s), request %[6]s</small></p>
 </main>
 `
 
+// refusalWords are the texts of a refusalPage.
+type refusalWords struct {
+	language, direction  string
+	title, text, restart string
+	original             string // the API's own words, if text is a general one
+}
+
 // showRefusal answers with a page in place of JSON.
 func (x *Exchange) showRefusal(p api.Problem) {
-	status, link := x.HTTP.Response.StatusCode(), ""
+	escape := html.EscapeString
+	status := x.HTTP.Response.StatusCode()
+	words := x.wordRefusal(status, p)
+	link := ""
 	if x.Route.Path != VerifyPath {
-		link = `<p><a id="error-restart" href="` + html.EscapeString(x.PublicPath()) + `/">Go to the start page</a></p>` + "\n"
-	}
-	text := p.Description
-	for _, field := range p.Details {
-		text += " " + field.Field + " " + field.Message + "."
+		link = `<p><a id="error-restart" href="` + escape(x.PublicPath()) + `/">` + escape(words.restart) + "</a></p>\n"
 	}
 	x.HTTP.Response.Header.Set(fasthttp.HeaderContentSecurityPolicy, "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
 	x.HTTP.SetContentType("text/html; charset=utf-8")
-	x.HTTP.SetBody(fmt.Appendf(nil, refusalPage, refusalTitle(status), html.EscapeString(text), link, status, p.Code, html.EscapeString(p.RequestID)))
+	x.HTTP.SetBody(fmt.Appendf(nil, refusalPage, escape(words.title), escape(words.text), link, status, p.Code, escape(p.RequestID),
+		words.language, escape(words.direction), escape(words.original)))
+}
+
+// wordRefusal translates the page that people get for a mistyped address. The other refusals of the API exist only in English.
+func (x *Exchange) wordRefusal(status int, p api.Problem) refusalWords {
+	english := refusalWords{language: "en", direction: "ltr", title: refusalTitle(status), text: p.Description, restart: "Go to the start page"}
+	for _, field := range p.Details {
+		english.text += " " + field.Field + " " + field.Message + "."
+	}
+	if status != fasthttp.StatusNotFound {
+		return english
+	}
+	chosen := hosted.ChosenLanguage(x.server.View.Settings(), x.Cookies())
+	accepted := string(x.HTTP.Request.Header.Peek(fasthttp.HeaderAcceptLanguage))
+	l := cmp.Or(x.server.Login.Languages, pages.Builtin()).Choose(x.Query("ui_locales"), chosen, accepted)
+	x.HTTP.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store") // or a proxy could show it to readers of another language
+	return refusalWords{
+		language:  l.Tag,
+		direction: l.Direction,
+		title:     l.Problem.NotFound,
+		text:      l.Faults.NotFound,
+		restart:   l.Problem.Restart,
+		original:  english.text + " ",
+	}
 }
 
 func refusalTitle(status int) string {
 	switch {
-	case status == fasthttp.StatusNotFound:
-		return "Page not found"
 	case status == fasthttp.StatusUnauthorized, status == fasthttp.StatusForbidden:
 		return "You can't open this page"
 	case status == fasthttp.StatusTooManyRequests:

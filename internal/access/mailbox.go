@@ -55,6 +55,19 @@ func MayResetByMail(m Moment, u iam.User) bool {
 	return claim == TakesAccount || claim == KeepsCredentials && passwordSuffices
 }
 
+// MailResetIsHeld tells whether iam.RuleMarks.MailResetHeld applies to a user, by a report here or at this site's center.
+func MailResetIsHeld(r *store.Reader, u iam.User) bool {
+	fed, _ := r.FedRow(iam.FedKindUser, u.ID)
+	return (r.RuleMarks(u.ID).MailResetHeld || fed.MailResetHeld) && !HasSecondFactor(r, u.ID)
+}
+
+// ShutOutWithProvider tells whether a user lost their access when an identity provider was disabled or deleted. Their mailbox must not
+// give it back. That leaves out somebody whose connected accounts were removed together with the password, as by a MailboxClaim.
+func ShutOutWithProvider(r *store.Reader, u iam.User) bool {
+	wentWithPassword := len(r.LinksOf(u.ID)) == 0 && u.PasswordChangedAt > max(u.CreatedAt, u.LastLogin)
+	return lostEveryProvider(r, u) && !wentWithPassword
+}
+
 func secondFactorIsAtProvider(r *store.Reader, user iam.ID) bool {
 	return !HasSecondFactor(r, user) && isLinkedTo(r, user, func(p iam.Provider) bool { return p.TrustMFA })
 }

@@ -113,6 +113,8 @@ type FedRow struct {
 
 	// Commands is the command version under which the row was stored, or 0 before version 5.
 	Commands uint64 `cbor:"9,keyasint,omitempty"`
+
+	MailResetHeld bool `cbor:"1680,keyasint,omitempty"` // as in the FedUser
 }
 
 // PredatesCommands tells whether the site stored the row before it activated this command version, and so may have left fields out.

@@ -201,6 +201,8 @@ type FedUser struct {
 
 	Losses MembershipLosses `cbor:"1190,keyasint,omitzero" since:"7"` // as in the Withdrawal
 	Lapses PersonLapses     `cbor:"1191,keyasint,omitzero" since:"7"`
+
+	MailResetHeld bool `cbor:"1680,keyasint,omitempty" since:"9"` // as in the RuleMarks
 }
 
 // FedMembership is a role or group that somebody has for a limited time.

@@ -15,7 +15,7 @@ type RuleMarks struct {
 	// PasswordRemovedAt is when a user's password was last removed. No import brings back a password from before.
 	PasswordRemovedAt Time `cbor:"740,keyasint,omitempty"`
 	// ProtectedUntil is how long a user stays protected after a service has ended their protected membership, or a name after a
-	// protected role, group or client has lost it; see access.NameSubject.
+	// protected role, group or client has lost it at command version 8.
 	ProtectedUntil Time `cbor:"760,keyasint,omitempty"`
 	// NameOf is that row, which may take its name back.
 	NameOf ID `cbor:"1500,keyasint,omitzero"`
@@ -25,6 +25,9 @@ type RuleMarks struct {
 	LostProvider bool `cbor:"1180,keyasint,omitempty"`
 	// LostPasskey says that a user without a password has lost a passkey, which explains how they could sign in without a provider.
 	LostPasskey bool `cbor:"1190,keyasint,omitempty"`
+	// MailResetHeld says that a user's second factors went with a lost device or a stolen account, whose mailbox may be in the same hands.
+	// It ends with the next password or second factor.
+	MailResetHeld bool `cbor:"1680,keyasint,omitempty"`
 	// LostApplications are those that a decision has taken from a user. Only a center records them, for its sites.
 	LostApplications []LostApplication `cbor:"1196,keyasint,omitempty"`
 	// FactorRequired is when a client last began to require a second factor.

@@ -50,14 +50,36 @@ const longestWish = 500
 // Choose returns the language that fits best. Each wish is a list as in ui_locales or Accept-Language, the strongest
 // wish first; empty and invalid ones are passed over. Without a match it is English.
 func (l *Languages) Choose(wishes ...string) *Language {
-	var lists []string
+	index, _ := l.match(wishes)
+	return l.all[index].load()
+}
+
+// Locale returns the tag of the language that Choose returns, or "" if that language only stands in for one that is not offered.
+func (l *Languages) Locale(wishes ...string) string {
+	if index, confidence := l.match(wishes); confidence >= language.High {
+		return l.all[index].tag
+	}
+	return ""
+}
+
+// spacedWeight matches the start of a weight, which may have spaces around its semicolon (RFC 9110 §12.4.2).
+var spacedWeight = regexp.MustCompile(`\s*;\s*[qQ]\s*=\s*`)
+
+func (l *Languages) match(wishes []string) (int, language.Confidence) {
 	for _, wish := range wishes {
-		if wish != "" && len(wish) <= longestWish {
-			lists = append(lists, strings.Join(strings.Fields(wish), ",")) // ui_locales has spaces between the tags
+		if wish == "" || len(wish) > longestWish {
+			continue
+		}
+		entries := strings.Fields(spacedWeight.ReplaceAllString(wish, ";q=")) // ui_locales has spaces between the tags
+		tags, _, err := language.ParseAcceptLanguage(strings.Join(entries, ","))
+		if err != nil {
+			continue
+		}
+		if _, index, confidence := l.matcher.Match(tags...); confidence != language.No {
+			return index, confidence
 		}
 	}
-	_, index := language.MatchStrings(l.matcher, lists...)
-	return l.all[index].load()
+	return 0, language.No
 }
 
 // With adds the languages of a folder. Each file is named after its language, such as fr.json or pt-BR.json, and has the
@@ -108,6 +130,9 @@ func (l *Languages) add(folder fs.FS, name string) error {
 		l.all[i] = offered
 	} else {
 		l.all = append(l.all, offered)
+	}
+	if replaces && i == 0 {
+		l.spreadOwnWording()
 	}
 	return err
 }

@@ -19,6 +19,9 @@ func TestChoose(t *testing.T) {
 	f("en")
 	f("en", "", "", "")
 	f("de", "", "", "de-AT,de;q=0.9,en;q=0.8")
+	f("de", "de; q=0.9, en; q=0.5")
+	f("de", "en ;\tQ=0.5 , de ; q=0.9")
+	f("fr", "de; q=0, fr, *; q=0.1")
 	f("de", "it de en", "en")
 	f("fr", "fr-CA de en", "en")
 	f("es", "es-419")
@@ -37,6 +40,14 @@ func TestChoose(t *testing.T) {
 	f("en", "", "en", "de")
 	f("en", "not a tag!", "", "")
 	f("en", strings.Repeat("de ", 1000))
+}
+
+func TestLocaleIsNoStandIn(t *testing.T) {
+	for wish, want := range map[string]string{"es-MX": "es", "en-GB": "en", "pt-PT": "pt", "zh-CN": "zh-Hans", "it": "", "uk": "", "*": "", "": ""} {
+		if got := Builtin().Locale(wish); got != want {
+			t.Errorf("Locale(%q) = %q, want %q", wish, got, want)
+		}
+	}
 }
 
 func TestMoreLanguages(t *testing.T) {

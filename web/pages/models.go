@@ -162,6 +162,9 @@ type Done struct {
 	Email    string // where mail was sent to
 	Username string // of the account that was set up
 	Next     string // address of the sign-in page; "" = no link
+
+	LostFactor     bool // the account that was set up has lost its second factors
+	NeedsSetupCode bool // for the next one
 }
 
 // Outcome is a step that succeeded.

@@ -11,6 +11,8 @@ type Setup struct {
 	Faults     []Fault
 
 	Fed bool // the account comes from a center, so the password works only at this site
+
+	Loss ResetLoss
 }
 
 // ReplacePassword asks somebody who is signing in for a new password. It sends password, or Answer = Cancel.

@@ -199,6 +199,7 @@ type texts struct {
 	SharedComputer  sharedComputerTexts
 	SSH             sshTexts
 	Refusals        refusalTexts
+	ResetNotes      resetTexts
 
 	Mail mailTexts
 	Time struct {

@@ -1,7 +1,6 @@
 package pages
 
 import (
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,18 +36,10 @@ func textsOfFile(t *testing.T, tag string) map[string]string {
 		t.Fatal(tag, err)
 	}
 	byName := map[string]string{}
-	collectTexts(byName, "", reflect.ValueOf(all))
-	return byName
-}
-
-func collectTexts(byName map[string]string, above string, group reflect.Value) {
-	for field, value := range group.Fields() {
-		if value.Kind() == reflect.String {
-			byName[above+field.Name] = value.String()
-		} else if field.IsExported() {
-			collectTexts(byName, above+field.Name+".", value)
-		}
+	for name, field := range all.byName() {
+		byName[name] = field.String()
 	}
+	return byName
 }
 
 func TestEveryFileIsInTheMenu(t *testing.T) {

@@ -3,6 +3,7 @@ package accounts
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/url"
 	"strings"
 
@@ -102,6 +103,13 @@ func (s *Service) sendTicket(ctx context.Context, origin fsm.Origin, c fsm.Issue
 		s.tellOfDirectory(ctx, origin, user, directory)
 		return
 	}
+	if err := s.refuseMailbox(user, c.Purpose); err != nil {
+		s.Login.ChangeNothing(proposing)
+		if errors.Is(err, errMailResetHeld) {
+			s.tellOfHeldReset(origin, user)
+		}
+		return
+	}
 	if c.Purpose == iam.ResetPassword && !s.mayResetByMail(user) {
 		s.Login.ChangeNothing(proposing)
 		s.tellOfProviderFactor(origin, user)
@@ -128,13 +136,39 @@ func (s *Service) mayResetByMail(u iam.User) bool {
 	return may && err == nil
 }
 
-// refusedResetMail bounds the messages of tellOfProviderFactor, which anybody can cause.
+var errMailResetHeld = errors.New("resets by email are on hold for this user")
+
+// refuseMailbox is asked before a link that anybody can request is sent, and again when it is used.
+func (s *Service) refuseMailbox(u iam.User, purpose iam.EmailTokenPurpose) error {
+	return s.State.Read(func(r *store.Reader) error {
+		refusal := fsm.BadTicket()
+		switch {
+		case access.ShutOutWithProvider(r, u): // for any purpose, because confirming an address can disconnect the provider
+			return refusal
+		case purpose == iam.ResetPassword && access.MailResetIsHeld(r, u):
+			refusal.Cause = errMailResetHeld
+			return refusal
+		}
+		return nil
+	})
+}
+
+// refusedResetMail bounds the messages about a refused reset, which anybody can cause.
 var refusedResetMail = ratelimit.Limit{Name: "refused_reset_mail", Count: iam.MaxTickets, Per: iam.TicketWindow}
 
 func (s *Service) tellOfProviderFactor(o fsm.Origin, u iam.User) {
 	if s.Login.Limiter.Admit("user "+u.ID.String(), refusedResetMail).Allowed {
 		w := s.Login.Letters().To(o, u)
 		w.Tell(w.Mail.ResetAtProvider)
+	}
+}
+
+func (s *Service) tellOfHeldReset(o fsm.Origin, u iam.User) {
+	if s.Login.Limiter.Admit("user "+u.ID.String(), refusedResetMail).Allowed {
+		w := s.Login.Letters().To(o, u)
+		letter := w.Mail.ResetAtProvider
+		letter.Text = w.ResetNotes.Held
+		w.Tell(letter)
 	}
 }
 

@@ -91,7 +91,7 @@ func (s *Service) CreateOneTimeCode(ctx context.Context, t Target, seconds int64
 		return OneTimeCode{}, err
 	}
 	made.Code, made.Index = code[:4]+"-"+code[4:8]+"-"+code[8:], res.Index
-	w := s.Login.Letters().To(t.Origin, made.User)
+	w := s.Login.Letters().FromStaff(made.User)
 	w.Tell(w.Mail.OneTimeCodeCreated, "maker", s.nameOfCaller(t), "until", w.Moment(made.ExpiresAt.Std()))
 	return made, nil
 }
@@ -99,7 +99,7 @@ func (s *Service) CreateOneTimeCode(ctx context.Context, t Target, seconds int64
 // tellOfResetLink tells a person that the help desk holds a link with which it could choose their password.
 func (s *Service) tellOfResetLink(t Target, link SetupLink) {
 	if t.By.isHelpDesk() && !link.Invitation {
-		w := s.Login.Letters().To(t.Origin, link.User)
+		w := s.Login.Letters().FromStaff(link.User)
 		w.Tell(w.Mail.ResetLinkCreated, "maker", s.nameOfCaller(t), "until", w.Moment(link.ExpiresAt.Std()))
 	}
 }

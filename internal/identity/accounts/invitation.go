@@ -135,7 +135,7 @@ func (s *Service) moment(r *store.Reader) access.Moment {
 }
 
 // Guest is what somebody enters who creates an account with an invitation.
-type Guest struct{ Username, Name, Email, Password string }
+type Guest struct{ Username, Name, Email, Password, Locale string }
 
 // JoinAsNewcomer creates an account with an invitation, also while registration is closed.
 func (s *Service) JoinAsNewcomer(ctx context.Context, o fsm.Origin, i OpenedInvitation, g Guest) (user iam.User, err error) {
@@ -157,7 +157,15 @@ func (s *Service) JoinAsNewcomer(ctx context.Context, o fsm.Origin, i OpenedInvi
 	id := iam.NewID()
 	o.Actor = id.String()
 	res, err := s.State.Propose(ctx, o, &fsm.AcceptInvitation{
-		Digest: i.digest, User: id, Newcomer: &fsm.Newcomer{Username: n.Username, Email: n.Email, DisplayName: profile.DisplayName, PasswordHash: hash},
+		Digest: i.digest,
+		User:   id,
+		Newcomer: &fsm.Newcomer{
+			Username:     n.Username,
+			Email:        n.Email,
+			DisplayName:  profile.DisplayName,
+			PasswordHash: hash,
+			Locale:       state.SinceVersion(s.State, 9, g.Locale),
+		},
 	})
 	if err != nil {
 		return user, err

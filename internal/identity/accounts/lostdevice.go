@@ -123,7 +123,7 @@ func (s *Service) ReportLostDevice(ctx context.Context, t Target, onDevice []str
 	switch {
 	case loss.needsReset:
 		signsInElsewhere := before.inDirectory || before.has(iam.TypeConnectedAccount)
-		done.Reset, done.Index, err = s.resetFactors(ctx, t, loss.password && signsInElsewhere)
+		done.Reset, done.Index, err = s.resetFactors(ctx, t, inWrongHands{password: loss.password && signsInElsewhere, mailbox: true})
 	case loss.setupCode && s.mayActFor(t.By, access.CreateSetupCode, access.OfUser(before.user)) == nil: // otherwise it is listed as working
 		err = s.replaceSetupCode(ctx, t, &done)
 	}

@@ -80,7 +80,7 @@ func (s *Service) UpdateUser(ctx context.Context, t Target, c UserChange) (iam.U
 		err = res.Decode(&changed)
 	}
 	if err == nil && !login.SameAddress(was.Email, changed.Email) {
-		w := s.Login.Letters().To(t.Origin, was)
+		w := s.Login.Letters().FromStaff(was)
 		w.Tell(w.Mail.AddressChanged)
 	}
 	return changed, res.Index, err
@@ -185,26 +185,42 @@ func (s *Service) EndSession(ctx context.Context, t Target, session iam.ID) (end
 	return ended, res.Index, err
 }
 
+// PasswordSet is the result of SetPassword.
+type PasswordSet struct {
+	Generated string // the password, unless the caller gave one
+	Ended     int    // sessions
+	Loss      ResetLoss
+}
+
 // SetPassword gives a user another password, unlocks the account and ends its sessions. Without a
 // password one is made, which is returned only once.
-func (s *Service) SetPassword(ctx context.Context, t Target, password string, temporary bool) (made string, ended int, index uint64, err error) {
+func (s *Service) SetPassword(ctx context.Context, t Target, password string, temporary bool) (done PasswordSet, index uint64, err error) {
 	var was iam.User
 	res, err := s.on(ctx, t, access.SetPassword, func(u iam.User) (fsm.Command, error) {
 		was = u
 		if password == "" {
-			made = s.policy().GeneratePassword(u.Username, u.Email)
-			password = made
+			done.Generated = s.policy().GeneratePassword(u.Username, u.Email)
+			password = done.Generated
 		}
 		hashed, err := s.newPassword(ctx, "new_password", u, password)
 		hashed.Temporary = temporary
+		if byStaff := t.By.All || !t.By.User.IsZero(); byStaff && err == nil { // a service's password removes no factor
+			done.Loss, err = s.resetLossOf(u, false)
+		}
 		return &fsm.SetPassword{ID: u.ID, New: hashed, IfVersion: u.Version}, err
 	})
 	if err != nil {
-		return "", 0, 0, err
+		return PasswordSet{}, 0, err
 	}
 	s.Login.ForgetFailures(was)
-	err = res.Decode(&ended)
-	return made, ended, res.Index, err
+	if len(done.Loss.Types) > 0 {
+		w := s.Login.Letters().FromStaff(was)
+		letter := w.Mail.ResetDone
+		letter.Text = done.Loss.Note(w.Language)
+		w.Alert(letter)
+	}
+	err = res.Decode(&done.Ended)
+	return done, res.Index, err
 }
 
 // onAny is on for whoever may: people change their own account whatever they hold.

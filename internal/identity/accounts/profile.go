@@ -155,6 +155,9 @@ func (s *Service) Redeemable(ctx context.Context, token string, purposes ...iam.
 	if err == nil {
 		err = s.checkUsable(user)
 	}
+	if err == nil {
+		err = s.refuseMailbox(user, ticket.Purpose)
+	}
 	return ticket, user, err
 }
 

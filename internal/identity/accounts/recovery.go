@@ -32,6 +32,7 @@ type waysIn struct {
 	inDirectory   bool
 	hasSites      bool // so that they may have a password there, even without one here
 	isSentToSites bool
+	mailResetHeld bool
 }
 
 func (w waysIn) has(types ...iam.CredentialType) bool { return hasType(w.credentials, types...) }
@@ -59,6 +60,7 @@ func (s *Service) readWaysIn(ctx context.Context, id iam.ID) (w waysIn, err erro
 			credentials:   access.CredentialsOf(access.Moment{State: r, Now: now, Version: access.Latest}, id),
 			obstacle:      access.SignInObstacle(r, u, now),
 			inDirectory:   access.OwnerOf(r, u).IsDirectory(),
+			mailResetHeld: s.Login.Mailer.Configured() && u.Email != "" && access.MailResetIsHeld(r, u),
 			hasSites:      r.HasSites() && r.ActiveCommands() >= iam.SiteCredentialsSince,
 			isSentToSites: len(access.SitesSelecting(r, u, 1)) > 0 && !access.StaysAtCenter(r, u),
 		}
@@ -98,7 +100,7 @@ func (s *Service) Recover(ctx context.Context, t Target, changedAtProvider bool)
 		return done, err
 	}
 	// While the account still has its password, the reset disconnects every identity provider.
-	if done.Reset, _, err = s.ResetFactors(ctx, t); err != nil {
+	if done.Reset, _, err = s.resetFactors(ctx, t, inWrongHands{mailbox: true}); err != nil {
 		return done, err
 	}
 	if err := s.removeLostPassword(ctx, t, before, &done); err != nil {
@@ -109,7 +111,7 @@ func (s *Service) Recover(ctx context.Context, t Target, changedAtProvider bool)
 	}
 	done.NextSteps = []string{"If the person had device passwords, API keys or SSH keys, they need new ones."}
 	if mailbox := s.resetMailbox(before); mailbox != "" {
-		done.NextSteps = append(done.NextSteps, "Whoever reads the mailbox "+mailbox+" can request a reset link. If the thief may read it, change the address now.")
+		done.NextSteps = append(done.NextSteps, "Whoever reads the mailbox "+mailbox+" could use it to reset the next password. If the thief may read it, change the address now.")
 	}
 	return s.finishRecovery(ctx, t, before, done)
 }
@@ -136,7 +138,9 @@ func (s *Service) finishRecovery(ctx context.Context, t Target, before waysIn, d
 		return done, err
 	}
 	done.User = after.user
-	done.ResetMailbox = s.resetMailbox(after)
+	if s.refuseMailbox(after.user, iam.ResetPassword) == nil {
+		done.ResetMailbox = s.resetMailbox(after)
+	}
 	for _, old := range before.credentials {
 		if slices.ContainsFunc(after.credentials, func(c access.Credential) bool {
 			return c.Type == old.Type && c.ID == old.ID && c.ExpiresAt == old.ExpiresAt
@@ -192,6 +196,9 @@ func stepsAfterRecovery(before, after waysIn) (steps []string) {
 		if after.inDirectory {
 			steps = append(steps, "The directory password alone now opens the account. If somebody else may have it, change it now.")
 		}
+	}
+	if after.mailResetHeld && !after.passwordIsElsewhere() {
+		steps = append(steps, "The person can't reset their password by email until they have a new password or second factor.")
 	}
 	if after.isSentToSites {
 		steps = append(steps, "Sites remove the same kinds of credentials with their next feed, including those that were set up there. "+

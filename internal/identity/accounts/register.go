@@ -98,6 +98,9 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 	if err != nil {
 		return iam.User{}, 0, err
 	}
+	if byStaff := by.All || !by.Person.IsZero(); byStaff && !n.Self { // an application's sign-up form passes on its visitor's language
+		origin.Language = ""
+	}
 	var user iam.User
 	if err = res.Decode(&user); err == nil && !n.WithoutPassword && !n.LoadTest { // without a password, the invitation is the first message
 		s.Welcome(origin, user)

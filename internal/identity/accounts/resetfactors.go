@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -22,17 +23,22 @@ type FactorReset struct {
 // ResetFactors takes all second factors from somebody who has lost them, and ends their sessions. The lost phone may hold the password,
 // so somebody who must have a second factor needs a setup code for the next one. Whoever may set the person's password may do it.
 func (s *Service) ResetFactors(ctx context.Context, t Target) (FactorReset, uint64, error) {
-	return s.resetFactors(ctx, t, false)
+	return s.resetFactors(ctx, t, inWrongHands{})
 }
 
-// resetFactors always asks for a setup code if a lost password still works.
-func (s *Service) resetFactors(ctx context.Context, t Target, lostPasswordWorks bool) (done FactorReset, index uint64, err error) {
+// inWrongHands is what a finder or a thief may have. It must not open the account once the second factors are gone.
+type inWrongHands struct {
+	password bool // one that Keystone can't remove
+	mailbox  bool
+}
+
+func (s *Service) resetFactors(ctx context.Context, t Target, lost inWrongHands) (done FactorReset, index uint64, err error) {
 	t.Origin.RequestID = iam.ID{} // a stored outcome would belong to another code
 	res, err := s.on(ctx, t, access.RemoveFactors, func(u iam.User) (fsm.Command, error) {
-		cmd := &fsm.ResetFactors{User: u.ID}
+		cmd := &fsm.ResetFactors{User: u.ID, HoldMailReset: state.SinceVersion(s.State, 9, lost.mailbox)}
 		done = FactorReset{User: u}
 		err := s.Login.State.Read(func(r *store.Reader) error {
-			if r.ActiveCommands() >= 6 && (lostPasswordWorks || access.ResetNeedsSetupCode(r, u)) {
+			if r.ActiveCommands() >= 6 && (lost.password || access.ResetNeedsSetupCode(r, u)) {
 				done.SetupCode, done.ExpiresAt = secret.NewFactorCode(), s.Login.Now().Add(iam.FactorCodeLifetime)
 				copy(cmd.SetupCode[:], secret.FactorCodeDigest(done.SetupCode))
 			}
@@ -43,7 +49,7 @@ func (s *Service) resetFactors(ctx context.Context, t Target, lostPasswordWorks 
 	if err != nil {
 		return FactorReset{}, 0, err
 	}
-	w := s.Login.Letters().To(t.Origin, done.User)
+	w := s.Login.Letters().FromStaff(done.User)
 	w.Tell(w.Mail.FactorsReset)
 	err = res.Decode(&done.Ended)
 	return done, res.Index, err
@@ -81,9 +87,9 @@ func keepRequiredFactor(r *store.Reader, u iam.User, factor iam.ID) error {
 
 // RemoveFactorOf takes one factor from somebody else, with the rights that ResetFactors takes. It returns the log index.
 func (s *Service) RemoveFactorOf(ctx context.Context, t Target, factor iam.ID) (uint64, error) {
-	var owner iam.ID
+	var owner iam.User
 	res, err := s.on(ctx, t, access.RemoveFactors, func(u iam.User) (fsm.Command, error) {
-		owner = u.ID
+		owner = u
 		cmd := &fsm.RemoveFactor{User: u.ID, ID: factor}
 		return cmd, s.Login.State.Read(func(r *store.Reader) error {
 			cmd.NeedsSetupCode = r.ActiveCommands() >= 7 && access.ResetNeedsSetupCode(r, u)
@@ -91,7 +97,7 @@ func (s *Service) RemoveFactorOf(ctx context.Context, t Target, factor iam.ID) (
 		})
 	})
 	if err == nil {
-		w := s.writeToOwner(t.Origin, owner)
+		w := s.Login.Letters().FromStaff(owner)
 		w.Alert(w.Mail.FactorRemovedByAdmin)
 	}
 	return res.Index, err

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/mfa"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
+	"github.com/keystone-auth/keystone/web/pages"
 )
 
 // SetupPath is the page that invitations and reset links lead to.
@@ -28,6 +29,9 @@ type SetupLink struct {
 	Delivery   iam.Delivery // of its email, if it was mailed
 	// Code can be typed at CodeURL in place of the link. Both are "" if the link was mailed, and before command version 5.
 	Code, CodeURL string
+
+	Loss     ResetLoss       // when the link is used
+	Language *pages.Language // in which it is mailed or printed
 }
 
 // QRCode is the URL as an SVG document.
@@ -69,6 +73,9 @@ func (s *Service) CreateSetupLink(ctx context.Context, t Target, seconds int64, 
 			link.CodeURL = site + JoinPath
 		}
 		maker, err := s.makerOf(t)
+		if err == nil {
+			link.Loss, err = s.resetLossOf(u, mail)
+		}
 		return &fsm.IssueSetupLink{
 			User: u.ID, IfVersion: u.Version, Digest: digest[:], Seconds: cmp.Or(seconds, int64(usual/time.Second)), Mailed: mail, Maker: maker,
 			CodeDigest: codeDigest,
@@ -81,8 +88,12 @@ func (s *Service) CreateSetupLink(ctx context.Context, t Target, seconds int64, 
 		return SetupLink{}, err
 	}
 	link.URL, link.Index = site+SetupPath+"?token="+url.QueryEscape(token), res.Index
+	link.Language = s.Login.Letters().FromStaff(link.User).Language
+	if link.Invitation { // the inviter's language is the best guess for a newcomer
+		link.Language = s.Login.Letters().To(t.Origin, link.User).Language
+	}
 	if mail {
-		link.Delivery = s.mailSetupLink(ctx, t.Origin, link, digest[:])
+		link.Delivery = s.mailSetupLink(ctx, link, digest[:])
 		link.URL = ""
 	} else {
 		s.tellOfResetLink(t, link)
@@ -99,13 +110,14 @@ func (s *Service) makerOf(t Target) (iam.ID, error) {
 	return client.ID, err
 }
 
-func (s *Service) mailSetupLink(ctx context.Context, o fsm.Origin, link SetupLink, digest []byte) iam.Delivery {
-	w := s.Login.Letters().To(o, link.User).WithToken(iam.SetupLink, digest)
+func (s *Service) mailSetupLink(ctx context.Context, link SetupLink, digest []byte) iam.Delivery {
+	w := s.Login.Letters().FromStaff(link.User).WithToken(iam.SetupLink, digest)
+	w.Language = link.Language
 	letter := w.Mail.NewPassword
 	if link.Invitation {
 		letter = w.Mail.Invitation
 	}
-	return w.TellAndWait(ctx, letter, "link", link.URL, "until", w.Moment(link.ExpiresAt.Std()))
+	return w.TellAndWait(ctx, link.Loss.addedTo(letter, w.Language), "link", link.URL, "until", w.Moment(link.ExpiresAt.Std()))
 }
 
 // RevokeSetupLink voids the target's link, and returns the log index.
@@ -119,6 +131,8 @@ type Setup struct {
 	User       iam.User
 	Invitation bool
 	Passkey    bool // they may choose one in place of a password
+	Loss       ResetLoss
+	Locale     string // set by the caller: the language that the holder reads, if it is known
 
 	digest []byte
 }
@@ -134,7 +148,9 @@ func (s *Service) OpenSetupLink(ctx context.Context, token string) (Setup, error
 		u, _ := r.User(link.User)
 		m := access.Moment{State: r, Now: s.Login.Now(), Version: access.Latest}
 		passkey := s.Login.Settings().PasskeyDomain() != "" && access.SetupLinkAddsPasskey(m, u)
-		return Setup{User: u, Invitation: isNewcomer(u), Passkey: passkey, digest: link.Digest}, access.SetupLinkWorks(m, link, u)
+		loss := foreseeResetLoss(m, u, link.Email != "")
+		loss.LastFactor = loss.LastFactor || u.AwaitsFactor || access.MailResetIsHeld(r, u) // it went with a lost device
+		return Setup{User: u, Invitation: isNewcomer(u), Passkey: passkey, Loss: loss, digest: link.Digest}, access.SetupLinkWorks(m, link, u)
 	})
 	if err != nil || !works {
 		return Setup{}, cmp.Or(err, error(fsm.BadTicket()))
@@ -163,6 +179,7 @@ func (s *Service) SetUpPasskey(ctx context.Context, o fsm.Origin, setup Setup, m
 
 func (s *Service) redeemSetupLink(ctx context.Context, o fsm.Origin, setup Setup, cmd *fsm.RedeemSetupLink) (uint64, error) {
 	cmd.Digest, cmd.User, o.Actor = setup.digest, setup.User.ID, setup.User.ID.String()
+	cmd.Locale = state.SinceVersion(s.State, 9, setup.Locale)
 	res, err := s.State.Propose(ctx, o, cmd)
 	if err != nil {
 		return 0, err
@@ -170,7 +187,7 @@ func (s *Service) redeemSetupLink(ctx context.Context, o fsm.Origin, setup Setup
 	s.Login.ForgetFailures(setup.User)
 	if !setup.Invitation {
 		w := s.writeToOwner(o, setup.User.ID)
-		w.Alert(w.Mail.ResetDoneByLink)
+		w.Alert(setup.Loss.addedTo(w.Mail.ResetDoneByLink, w.Language))
 	}
 	return res.Index, nil
 }

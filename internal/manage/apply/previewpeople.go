@@ -80,7 +80,7 @@ func (p *peopleRehearsal) act(ctx context.Context, t accounts.Target, r api.Acce
 		if len(r.Names) > 1 { // each one costs a password hash
 			return iam.Invalid("names", "must have only one entry when the field \"action\" is \"set_password\"")
 		}
-		_, _, _, err = p.accounts.SetPassword(ctx, t, "", false)
+		_, _, err = p.accounts.SetPassword(ctx, t, "", false)
 	case "block":
 		var u iam.User
 		if u, err = p.accounts.Managed(ctx, t, access.BlockUser); err == nil {

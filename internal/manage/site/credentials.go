@@ -23,6 +23,7 @@ func (s *selection) describeCredentials(u iam.User, row *iam.FedUser) {
 		row.Ends.AllFactors, row.Factors = row.Factors, max(row.Factors, older)
 	}
 	row.NeedsFactor = row.NeedsFactor || u.AwaitsFactor
+	row.MailResetHeld = access.MailResetIsHeld(s.r, u)
 	row.Reviewed = isReviewed(s.r, p)
 	switch {
 	case !row.Active || s.site.NoPasswords:

@@ -83,6 +83,15 @@ func dropLapses(part iam.FeedPart) {
 	}
 }
 
+// dropMailResetHolds is for a site whose cluster does not have command version 9 yet.
+func dropMailResetHolds(part iam.FeedPart) {
+	for _, c := range part.Changes {
+		if c.User != nil {
+			c.User.MailResetHeld = false
+		}
+	}
+}
+
 // storeAsFormat1 is for a site whose cluster does not have command version 5 yet. It treats each row as release 0.3.0 does. The first
 // feed after the upgrade puts all rows again.
 func storeAsFormat1(part iam.FeedPart) {

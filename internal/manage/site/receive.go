@@ -138,6 +138,9 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 			disableSuspended(part)
 			dropLapses(part)
 		}
+		if !state.SinceVersion(f.State, 9, true) {
+			dropMailResetHolds(part)
+		}
 		if !upgraded {
 			storeAsFormat1(part)
 		}

@@ -49,6 +49,9 @@ func (s Letters) To(o fsm.Origin, u iam.User) Writer {
 	}
 }
 
+// FromStaff is To for a letter that somebody else has caused, whose language says nothing about the reader's.
+func (s Letters) FromStaff(u iam.User) Writer { return s.To(fsm.Origin{}, u) }
+
 // WithToken is for an email with a link or a code. It is tried again until that has expired, was used or was replaced.
 func (w Writer) WithToken(purpose iam.EmailTokenPurpose, digest []byte) Writer {
 	s := w.letters

@@ -5,6 +5,8 @@ import (
 	"crypto/rand"
 	"net/http"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // Cookie is set in the browser. Without a value it is removed.
@@ -60,6 +62,11 @@ func (s *Site) ownCookie(name, value string, seconds int) Cookie {
 
 func (s *Site) cookie(q *Request, name string) string {
 	return q.Cookies[s.ownCookie(name, "", 0).Name]
+}
+
+// ChosenLanguage returns the language that a browser with these cookies has chosen on a page, or "".
+func ChosenLanguage(settings iam.Settings, cookies map[string]string) string {
+	return cookies[newCookie(settings.Provider(), settings.BasePath(), cookieLanguage, "", 0).Name]
 }
 
 func (s *Site) set(r *Reply, name, value string, seconds int) {

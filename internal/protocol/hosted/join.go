@@ -143,7 +143,8 @@ func (s *Site) createGuest(ctx context.Context, q *Request, i accounts.OpenedInv
 	if faults := missing(q.Form, fieldDisplayName, "username", "password"); faults != nil {
 		return iam.User{}, faults, nil
 	}
-	user, err := s.Accounts.JoinAsNewcomer(ctx, q.From, i, accounts.Guest{Username: page.Username, Name: page.Name, Email: page.Email, Password: q.Form.Get("password")})
+	guest := accounts.Guest{Username: page.Username, Name: page.Name, Email: page.Email, Password: q.Form.Get("password"), Locale: s.locale(q)}
+	user, err := s.Accounts.JoinAsNewcomer(ctx, q.From, i, guest)
 	if iam.CodeOf(err) == iam.Conflict {
 		taken, err := s.Accounts.Taken(ctx, page.Username, page.Email)
 		return user, fieldFaults(taken), err

@@ -73,6 +73,7 @@ func (s *Site) emailOptional() bool { return s.Settings().Registration != iam.Re
 // makeAccount registers whoever filled in the form, or says what is wrong with it.
 func (s *Site) makeAccount(ctx context.Context, q *Request) (iam.User, []pages.Fault, error) {
 	n := accounts.NewUser{Username: q.Form.Get("username"), Email: q.Form.Get("email"), Password: q.Form.Get("password"), Self: true}
+	n.Locale = new(s.locale(q))
 	required := []string{"username", "email", "password"}
 	if s.emailOptional() {
 		required = []string{"username", "password"}

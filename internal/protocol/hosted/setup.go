@@ -4,8 +4,10 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
+	"github.com/keystone-auth/keystone/store"
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
@@ -34,7 +36,7 @@ func (s *Site) Setup(ctx context.Context, q *Request) (*Reply, error) {
 func (s *Site) askSetup(q *Request, setup accounts.Setup, faults []pages.Fault) (*Reply, error) {
 	page := pages.Setup{
 		Form: q.form(PathSetup), Username: setup.User.Username, Invitation: setup.Invitation, Fed: setup.User.Fed, Rules: s.passwordRules(),
-		UserAgent: q.From.UserAgent, Faults: faults,
+		UserAgent: q.From.UserAgent, Faults: faults, Loss: setup.Loss.ResetLoss,
 	}
 	if setup.Passkey {
 		options, err := s.Login.Passkeys.SoleOptions(setup.User, s.visit(q))
@@ -50,6 +52,7 @@ func (s *Site) askSetup(q *Request, setup accounts.Setup, faults []pages.Fault) 
 func (s *Site) redeemSetup(ctx context.Context, q *Request, setup accounts.Setup) (_ *Reply, err error) {
 	var index uint64
 	var faults []pages.Fault
+	setup.Locale = s.locale(q)
 	signIn := s.byPassword(q, setup.User)
 	switch answer := q.Form.Get(fieldPasskey); {
 	case answer != "":
@@ -72,8 +75,26 @@ func (s *Site) redeemSetup(ctx context.Context, q *Request, setup accounts.Setup
 		return nil, err
 	case setup.Invitation:
 		return s.welcome(ctx, q, setup.User, index, signIn)
+	case setup.Loss.LastFactor && q.Form.Get(fieldPasskey) == "":
+		return s.leadToNewFactor(q, setup.User, index)
 	}
 	return s.accountSetUp(q, setup.User, index)
+}
+
+// leadToNewFactor is accountSetUp for somebody who has lost their second factors.
+func (s *Site) leadToNewFactor(q *Request, user iam.User, index uint64) (*Reply, error) {
+	page := pages.Done{What: pages.AccountSetUp, Username: user.Username, LostFactor: true, Next: with(PathLogin, fieldOther, "1")}
+	if err := s.State.Read(func(r *store.Reader) error {
+		now, _ := r.User(user.ID)
+		page.NeedsSetupCode = access.NeedsFactorCode(r, now)
+		if !access.NeedsSecondFactor(r, now) { // otherwise the sign-in itself sets one up
+			page.Next = with(PathLogin, fieldOther, "1", fieldNext, PathApp)
+		}
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	return s.show(q, &Reply{Index: index}, http.StatusOK, page)
 }
 
 func (s *Site) setUpPasskey(ctx context.Context, q *Request, setup accounts.Setup, answer string) (uint64, firstSignIn, error) {

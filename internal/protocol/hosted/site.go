@@ -220,13 +220,20 @@ func isShownOnce(p pages.Page) bool {
 // language is the one that somebody chose on a page, or else what the application and the browser ask for.
 func (s *Site) language(q *Request, r *Reply) *pages.Language {
 	chosen := q.Query.Get("ui_locales")
-	language := s.Languages.Choose(chosen, s.cookie(q, cookieLanguage), q.locales, q.AcceptLanguage)
+	language := s.Languages.Choose(s.languageWishes(q)...)
 	if chosen != "" {
 		const year = 365 * 24 * 3600
 		s.set(r, cookieLanguage, language.Tag, year)
 	}
 	return language
 }
+
+func (s *Site) languageWishes(q *Request) []string {
+	return []string{q.Query.Get("ui_locales"), s.cookie(q, cookieLanguage), q.locales, q.AcceptLanguage}
+}
+
+// locale is for the profile of somebody who sets up their account. Applications read it too, so a stand-in language gives "".
+func (s *Site) locale(q *Request) string { return s.Languages.Locale(s.languageWishes(q)...) }
 
 // value is a parameter of the form, or else of the address.
 func (q *Request) value(name string) string {

@@ -126,7 +126,7 @@ func (q *sequence) resetPassword(p *person, link *holding) {
 }
 
 func (q *sequence) confirmAddress(p *person) {
-	if p.verified || p.disabled || !p.mayAskForMail() {
+	if p.verified || p.disabled || p.shutOutWithProvider() || !p.mayAskForMail() {
 		return
 	}
 	q.must(nil, q.public.RequestEmailVerification(q.ctx, p.email))

@@ -153,6 +153,11 @@ func (p *person) maySignIn(with credentials) bool {
 	return p.admitted() && has[with]
 }
 
+// shutOutWithProvider tells whether the person's only way in is disabled. Their mailbox does not replace it.
+func (p *person) shutOutWithProvider() bool {
+	return p.linked && p.providerOff && !p.hasPassword && !p.hasPasskey
+}
+
 // firstStep returns what a credential proves, and whether a second factor must follow.
 func (p *person) firstStep(with credentials) (proven credentials, needsSecond bool) {
 	if with == byProvider && p.trustMFA {
@@ -182,7 +187,7 @@ func (p *person) mailboxProvesNothing() bool {
 
 func (p *person) mayResetByMail() bool {
 	switch {
-	case p.disabled || p.origin == fromDirectory:
+	case p.disabled || p.origin == fromDirectory || p.shutOutWithProvider():
 		return false
 	case !p.factorOnlyAtProvider():
 		return true

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/web/pages"
 )
 
 func invitationCommand() *cobra.Command {
@@ -61,7 +63,7 @@ func invitationCreateCommand() *cobra.Command {
 			return cli.BadValue("valid-for", "must be from 1m to 720h")
 		}
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
-			made, err := c.CreateGroupInvitation(ctx, api.GroupInvitationRequest{Groups: groups, Note: *note, MaxUses: *uses, ExpiresIn: int64(*validFor / time.Second), Until: until})
+			made, err := inSheetLanguage(cmd, c).CreateGroupInvitation(ctx, api.GroupInvitationRequest{Groups: groups, Note: *note, MaxUses: *uses, ExpiresIn: int64(*validFor / time.Second), Until: until})
 			if err != nil {
 				return err
 			}
@@ -84,16 +86,8 @@ func printInvitation(cmd *cobra.Command, i api.GroupInvitation, sheetPath string
 	}); err != nil || sheetPath == "" {
 		return err
 	}
-	terms := fmt.Sprintf("Up to %d people can use this invitation. It expires %s.", i.MaxUses, sheetTime(i.ExpiresAt))
-	if i.MaxUses == 1 {
-		terms = "This invitation can be used only once. It expires " + sheetTime(i.ExpiresAt) + "."
-	}
-	if i.Until != nil {
-		terms += " Your access ends " + sheetTime(*i.Until) + "."
-	}
-	if err := writeSheet(sheetPath, printedSheet{
-		title: "Your invitation", name: strings.Join(i.Groups, ", "), url: i.URL, qr: i.QRCode, code: i.Code, codeURL: i.CodeURL, terms: terms,
-	}); err != nil {
+	texts := cmp.Or(i.Sheet, pages.Builtin().Choose().SheetOfInvitation(i)) // an older node sends none
+	if err := writeSheet(sheetPath, printedSheet{Sheet: texts, url: i.URL, qr: i.QRCode, code: i.Code}); err != nil {
 		return fmt.Errorf("the invitation was created and can be used, but the printable page could not be written: %w", err)
 	}
 	return nil

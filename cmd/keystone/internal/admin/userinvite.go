@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"html"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -16,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/identity/mfa"
+	"github.com/keystone-auth/keystone/web/pages"
 )
 
 func userInviteCommand() *cobra.Command {
@@ -57,7 +59,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 	if f.Changed("valid-for") && (validFor < time.Minute || validFor > 720*time.Hour) {
 		return cli.BadValue("valid-for", "must be from 1m to 720h")
 	}
-	link, err := c.CreateSetupLink(ctx, ref, api.SetupLinkRequest{ExpiresIn: int64(validFor / time.Second), SendEmail: send})
+	link, err := inSheetLanguage(cmd, c).CreateSetupLink(ctx, ref, api.SetupLinkRequest{ExpiresIn: int64(validFor / time.Second), SendEmail: send})
 	if err != nil {
 		return fmt.Errorf("the link was not created: %w", err)
 	}
@@ -74,6 +76,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 	if err := cli.Present(cmd, link, table.Row{link.Purpose, link.Username}, rows); err != nil {
 		return err
 	}
+	printResetWarning(cmd, link.Warning)
 	if !send {
 		announcePassOnLink(cmd, link.Username)
 	}
@@ -91,10 +94,8 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 		fmt.Fprint(cmd.ErrOrStderr(), code)
 	}
 	if path, _ := f.GetString("print"); path != "" {
-		if err := writeSheet(path, printedSheet{
-			title: "Your account", name: link.Username, url: link.URL, qr: link.QRCode, code: link.Code, codeURL: link.CodeURL,
-			terms: "The link works once, until " + sheetTime(link.ExpiresAt) + ". Anybody who has it can take over the account, so keep this page to yourself.",
-		}); err != nil {
+		texts := cmp.Or(link.Sheet, pages.Builtin().Choose().SheetOfLink(link)) // an older node sends none
+		if err := writeSheet(path, printedSheet{Sheet: texts, url: link.URL, qr: link.QRCode, code: link.Code}); err != nil {
 			return fmt.Errorf("the link works, but the printable page could not be written: %w", err)
 		}
 	}
@@ -113,10 +114,26 @@ func announcePassOnLink(cmd *cobra.Command, username string) {
 	cli.Announce(cmd, "Keystone has not sent this link to anybody. Give it to %s yourself.", username)
 }
 
-// printedSheet is a page with an invitation. qr is an SVG document, and the other fields are plain text.
-type printedSheet struct{ title, name, url, qr, code, codeURL, terms string }
+func printResetWarning(cmd *cobra.Command, warning string) {
+	if warning != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), warning)
+	}
+}
 
-func sheetTime(at time.Time) string { return at.UTC().Format("2006-01-02 15:04 UTC") }
+// inSheetLanguage asks for a printed invitation in the language of the terminal, such as de_DE.UTF-8.
+func inSheetLanguage(cmd *cobra.Command, c *client.Client) *client.Client {
+	if !cmd.Flags().Changed("print") {
+		return c
+	}
+	locale, _, _ := strings.Cut(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_MESSAGES"), os.Getenv("LANG")), ".")
+	return c.WithLanguage(strings.ReplaceAll(locale, "_", "-"))
+}
+
+// printedSheet is a page with an invitation. qr is an SVG document, and the other fields are plain text.
+type printedSheet struct {
+	api.Sheet
+	url, qr, code string
+}
 
 // writeSheet writes a page to hand to the person. Only its owner may read the file, which opens the account.
 func writeSheet(path string, s printedSheet) error {
@@ -124,20 +141,22 @@ func writeSheet(path string, s printedSheet) error {
 	if err != nil {
 		return err
 	}
+	escape := html.EscapeString
 	byCode := ""
 	if s.code != "" {
-		byCode = fmt.Sprintf("<p>Or open <code>%s</code> and type this code:</p>\n<p><strong>%s</strong></p>\n", html.EscapeString(s.codeURL), html.EscapeString(s.code))
+		byCode = fmt.Sprintf("<p>%s</p>\n<p><strong>%s</strong></p>\n", escape(s.AboveCode), escape(s.code))
 	}
 	_, err = fmt.Fprintf(f, `<!DOCTYPE html>
-<html lang="en"><meta charset="utf-8"><title>%[1]s</title>
+<html lang="%[8]s" dir="%[9]s"><meta charset="utf-8"><title>%[1]s</title>
 <style>body { max-width: 36rem; margin: 2rem auto; font: 1rem/1.5 system-ui; overflow-wrap: anywhere } svg { width: 16rem } strong { font: 2rem monospace }</style>
-<main><h1>%[1]s: <bdi>%[2]s</bdi></h1>
-<p>Scan the QR code or open the link, and choose how you sign in.</p>
-%[3]s
-<p><code>%[4]s</code></p>
-%[5]s<p>%[6]s</p>
+<main><h1>%[1]s</h1>
+<p>%[2]s</p>
+%[3]s<p>%[4]s</p>
+%[5]s
+<p><code>%[6]s</code></p>
+<p>%[7]s</p>
 </main></html>
-`, html.EscapeString(s.title), html.EscapeString(s.name), s.qr, html.EscapeString(s.url), byCode, html.EscapeString(s.terms))
+`, escape(s.Heading), escape(s.Recipient), byCode, escape(s.AboveLink), s.qr, escape(s.url), escape(s.Terms), escape(s.Language), escape(s.Direction))
 	return errors.Join(err, f.Close())
 }
 

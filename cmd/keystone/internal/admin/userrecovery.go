@@ -76,6 +76,7 @@ func presentRecovery(cmd *cobra.Command, done api.AccountRecovery) error {
 	rows := []table.Row{{"removed", credentialLines(done.Removed)}, {"still works", credentialLines(working)}}
 	rows = append(rows, endedRenewalRows(done.EndedRenewals)...)
 	if link := done.SetupLink; link != nil {
+		defer printResetWarning(cmd, link.Warning)
 		defer announcePassOnLink(cmd, done.Username)
 		rows = append(rows, setupLinkRows(*link)...)
 	}

@@ -91,6 +91,7 @@ func userPasswordCommand() *cobra.Command {
 				done.TemporaryPassword = password
 			}
 			cli.Announce(cmd, "Changed the password of %s, and ended their sessions.", ref)
+			printResetWarning(cmd, done.Warning)
 			rows := []table.Row{{"sessions ended", done.SessionsTerminated}}
 			if done.TemporaryPassword != "" {
 				rows = append(rows, table.Row{"password, shown only once", done.TemporaryPassword})

@@ -2,6 +2,7 @@ package admission_test
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
@@ -30,11 +31,12 @@ func checkLostDevice(v *visitor) {
 
 	done, err := report("recovery_codes")
 	v.must(nil, err)
-	if len(done.Removed) != 1 || len(done.StillWorking) != 2 || done.SetupLink != nil {
+	if len(done.Removed) != 1 || len(done.StillWorking) != 2 || done.SetupLink != nil || done.ResetMailbox != v.name+"@example.org" {
 		v.t.Errorf("the password and the app must stay: %+v", done)
 	}
 	done, err = report("password", "authenticator_app")
 	v.must(nil, err)
+	v.isRefusedAResetByMail()
 	v.refuses("invalid_grant", v.signInWithPasswordAlone(testcluster.Password))
 	if len(done.StillWorking) != 0 || done.SetupLink == nil || !v.linkWorks(*done.SetupLink) {
 		v.t.Errorf("only a link must work: %+v", done)
@@ -50,9 +52,10 @@ func checkRecovery(v *visitor) {
 	done, err := v.operator.RecoverUser(ctx, v.name, api.RecoverUserRequest{})
 	v.must(nil, err)
 	v.refuses("invalid_grant", v.signInWithPasswordAlone(testcluster.Password))
-	if u, _ := v.stored(); done.ResetMailbox != u.Email || u.Email == "" {
-		v.t.Errorf("the receipt names the mailbox %q", done.ResetMailbox)
+	if u, _ := v.stored(); done.ResetMailbox != "" || !strings.Contains(strings.Join(done.NextSteps, " "), "mailbox "+u.Email) {
+		v.t.Errorf("the receipt must warn of the mailbox, and not list it as working: %+v", done)
 	}
+	v.isRefusedAResetByMail()
 	v.refuses("conflict", testcluster.ErrorOf(v.operator.RecoverUser(ctx, v.name, api.RecoverUserRequest{})))
 	if len(done.StillWorking) != 0 || done.SetupLink == nil || !v.linkWorks(*done.SetupLink) {
 		v.t.Errorf("only a link must work: %+v", done)
