@@ -51,7 +51,7 @@ func TestUnchangedRevocationList(t *testing.T) {
 // TestPages: each is complete in itself, and its policy allows what is in it and nothing from elsewhere.
 func TestPages(t *testing.T) {
 	s := newStack(t)
-	for _, path := range []string{"/docs", "/redoc", "/docs/"} {
+	for _, path := range []string{"/docs", "/redoc", "/docs/", "/docs?routes=all", "/redoc?routes=all"} {
 		a := s.do(s.public, call{method: "GET", path: path})
 		policy := a.header.Get("Content-Security-Policy")
 		nonce := regexp.MustCompile(`'nonce-([A-Z2-7]{26})'`).FindStringSubmatch(policy)

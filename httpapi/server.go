@@ -149,6 +149,7 @@ func (c Config) routes() []engine.Route {
 		OthersCanHash: c.OthersCanHash,
 		Attention:     c.Attention,
 		OpenAPI:       func() []byte { return OpenAPI(c.Version) },
+		CommonOpenAPI: func() []byte { return openapi.CommonDocument(c.Version, Config{Site: new(hosted.Site)}.routes()) },
 	}
 	return slices.Concat(tokens.Routes(), browsers.Routes(), people.Routes(), admins.Routes(), directories.Routes(), followers.Routes(), receivers.Routes(), hosts.Routes(), monitors.Routes())
 }

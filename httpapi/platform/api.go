@@ -4,7 +4,6 @@ package platform
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -35,9 +34,10 @@ type API struct {
 	Version      string
 	Node         string
 	OpenAPI      func() []byte // the document, made when it is asked for at first
+	// CommonOpenAPI makes the part of the document with which /docs and /redoc open.
+	CommonOpenAPI func() []byte
 
-	once    sync.Once
-	openAPI *engine.File
+	whole, common lazyDocument
 }
 
 // Routes returns the operations.

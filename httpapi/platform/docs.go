@@ -56,10 +56,18 @@ var pageFiles = sync.OnceValue(func() map[string]*engine.File {
 	return files
 })
 
-// document is the OpenAPI document, made when it is asked for at first.
-func (a *API) document(x *engine.Exchange) *engine.File {
-	a.once.Do(func() { a.openAPI = engine.NewFile(engine.ContentJSON, engine.Pack(a.OpenAPI())) })
-	return a.openAPI.Under(x.PublicPath(), func(document, base string) string {
+// commonDocument is the name of API.CommonOpenAPI under /docs.
+const commonDocument = "common.json"
+
+// lazyDocument is an OpenAPI document that is made at the first request.
+type lazyDocument struct {
+	once sync.Once
+	file *engine.File
+}
+
+func (d *lazyDocument) fileFor(x *engine.Exchange, write func() []byte) *engine.File {
+	d.once.Do(func() { d.file = engine.NewFile(engine.ContentJSON, engine.Pack(write())) })
+	return d.file.Under(x.PublicPath(), func(document, base string) string {
 		return strings.NewReplacer(`"url": "/"`, `"url": "`+cmp.Or(base, "/")+`"`, `Url": "/`, `Url": "`+base+"/").Replace(document)
 	})
 }
@@ -69,7 +77,7 @@ func (a *API) openapi(x *engine.Exchange) error {
 	if err := x.Enter(); err != nil {
 		return err
 	}
-	x.Give(a.document(x))
+	x.Give(a.whole.fileFor(x, a.OpenAPI))
 	return nil
 }
 
@@ -77,6 +85,10 @@ func (a *API) openapi(x *engine.Exchange) error {
 func (a *API) asset(x *engine.Exchange) error {
 	if err := x.Enter(); err != nil {
 		return err
+	}
+	if x.Param("file") == commonDocument {
+		x.Give(a.common.fileFor(x, a.CommonOpenAPI))
+		return nil
 	}
 	f, known := pageFiles()[x.Param("file")]
 	if !known {
@@ -89,7 +101,7 @@ func (a *API) asset(x *engine.Exchange) error {
 // page is an HTML page with a policy of its own. The nonce in it, which no other answer has, allows the
 // one script and the styles that we wrote: what somebody managed to put into the document would not run.
 //
-// The words in capitals stand for what changes, which is letters and digits in each case. html/template
+// The words in capitals stand for what changes, which never comes from the request. html/template
 // would do as well, but its calls of methods by name keep 7 MB of unused code in the program.
 type page struct {
 	html, policy string
@@ -97,9 +109,12 @@ type page struct {
 
 const onlyOurs = "default-src 'none'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
 
+const pageHeader = `<style nonce="NONCE">body { margin: 0 } body > nav { padding: 12px 20px; font: 15px sans-serif; border-bottom: 1px solid #ddd }</style>
+<nav>SELECTION</nav>`
+
 var (
 	swaggerPage = page{
-		policy: onlyOurs + "script-src 'self' 'nonce-NONCE'; style-src 'self'",
+		policy: onlyOurs + "script-src 'self' 'nonce-NONCE'; style-src 'self' 'nonce-NONCE'",
 		html: `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -107,10 +122,11 @@ var (
 <title>Keystone API</title>
 <link rel="icon" href="data:,">
 <link rel="stylesheet" href="/docs/swagger-ui.css?v=STYLE">
+` + pageHeader + `
 <div id="page"></div>
 <script src="/docs/swagger-ui-bundle.js?v=SWAGGER"></script>
 <script nonce="NONCE">
-SwaggerUIBundle({url: "/openapi.json?v=DOCUMENT", dom_id: "#page", deepLinking: true, validatorUrl: null, docExpansion: "list"});
+SwaggerUIBundle({url: "/DOCUMENT", dom_id: "#page", deepLinking: true, validatorUrl: null, docExpansion: "list"});
 </script>
 `,
 	}
@@ -123,11 +139,11 @@ SwaggerUIBundle({url: "/openapi.json?v=DOCUMENT", dom_id: "#page", deepLinking: 
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>Keystone API</title>
 <link rel="icon" href="data:,">
-<style nonce="NONCE">body { margin: 0 }</style>
+` + pageHeader + `
 <div id="page"></div>
 <script nonce="NONCE" src="/docs/redoc.standalone.js?v=REDOC"></script>
 <script nonce="NONCE">
-Redoc.init("/openapi.json?v=DOCUMENT", {nonce: "NONCE", sanitize: true}, document.getElementById("page"));
+Redoc.init("/DOCUMENT", {nonce: "NONCE", sanitize: true}, document.getElementById("page"));
 </script>
 `,
 	}
@@ -139,12 +155,21 @@ func (a *API) swagger(x *engine.Exchange) error { return a.show(x, &swaggerPage)
 // redoc shows the document with ReDoc, for reading.
 func (a *API) redoc(x *engine.Exchange) error { return a.show(x, &redocPage) }
 
+// selectRoutes returns the address of the document that a page shows, and the link to the other one.
+func (a *API) selectRoutes(x *engine.Exchange) (document, selection string) {
+	if x.Query("routes") == "all" {
+		return "openapi.json?v=" + a.whole.fileFor(x, a.OpenAPI).Hash, `These are all routes. <a href="?">Show only the common ones</a>`
+	}
+	return "docs/" + commonDocument + "?v=" + a.common.fileFor(x, a.CommonOpenAPI).Hash, `These are the most common routes. <a href="?routes=all">Show all routes</a>`
+}
+
 func (a *API) show(x *engine.Exchange, p *page) error {
 	if err := x.Enter(); err != nil {
 		return err
 	}
 	nonce, files := rand.Text(), pageFiles()
-	filled := strings.NewReplacer("NONCE", nonce, `"/`, `"`+x.PublicPath()+"/", "DOCUMENT", a.document(x).Hash, "STYLE", files["swagger-ui.css"].Hash,
+	document, selection := a.selectRoutes(x)
+	filled := strings.NewReplacer("NONCE", nonce, `"/`, `"`+x.PublicPath()+"/", "DOCUMENT", document, "SELECTION", selection, "STYLE", files["swagger-ui.css"].Hash,
 		"SWAGGER", files["swagger-ui-bundle.js"].Hash, "REDOC", files["redoc.standalone.js"].Hash)
 	x.HTTP.Response.Header.Set(fasthttp.HeaderContentSecurityPolicy, filled.Replace(p.policy))
 	x.HTTP.SetContentType("text/html; charset=utf-8")
