@@ -82,6 +82,8 @@ type ImportRequest struct {
 	SuspendDisabled bool `json:"suspend_disabled,omitempty"`
 	// Set to true if the rows of `blocked_users` are gone. That also suspends users whom an administrator enabled despite an unreadable row.
 	RowsMissing bool `json:"rows_missing,omitempty"`
+	// With `rows_missing`: set to true if you will delete these users unless their rows return. Keystone only remembers that, in `awaiting_deletion`.
+	DeletesLater bool `json:"deletes_later,omitempty"`
 	// Changes the field `sync` of the import's progress.
 	Sync *ImportSync `json:"sync,omitzero"`
 	// Changes the field `confirmed_copy` of the import's progress.
@@ -330,4 +332,6 @@ type ImportedRows struct {
 	Next string   `json:"next,omitempty"` // To get the next page, send this value in the parameter `after`. Absent on the last page.
 	// The users in `ids` whom the import has suspended or reported as missing since their last valid row, even if they can sign in now.
 	InDoubt []string `json:"in_doubt,omitempty"`
+	// The users in `ids` whom a batch has marked with `deletes_later` since their last valid row.
+	AwaitingDeletion []string `json:"awaiting_deletion,omitempty"`
 }

@@ -55,6 +55,8 @@ type ImportBatch struct {
 	SuspendDisabled bool `cbor:"1548,keyasint,omitempty" since:"8"`
 	// RowsMissing says that the rows in Blocked are gone, not unreadable.
 	RowsMissing bool `cbor:"1551,keyasint,omitempty" since:"8"`
+	// DeletesLater marks the users in Blocked, so that any later sync can tell them from missing users who are to be kept.
+	DeletesLater bool `cbor:"1960,keyasint,omitempty" since:"9"`
 	// Sync, ConfirmedCopy and Restrictions change those fields of iam.Import.
 	Sync          *iam.ImportSync `cbor:"1541,keyasint,omitempty" since:"8"`
 	ConfirmedCopy string          `cbor:"1542,keyasint,omitempty" since:"8"`

@@ -243,6 +243,7 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 		parts[len(parts)-1].UndatedPasswords = c.UndatedPasswords
 		parts[len(parts)-1].SuspendDisabled = c.SuspendDisabled
 		parts[len(parts)-1].RowsMissing = c.RowsMissing
+		parts[len(parts)-1].DeletesLater = c.DeletesLater
 	}
 	begin()
 	next := func(row []byte) *ImportBatch {

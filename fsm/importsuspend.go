@@ -94,7 +94,7 @@ func (c *ImportBatch) stillAtBrake(state iam.Import) []iam.ID {
 
 // recordBrake stores what later batches and the doctor need to know about this one.
 func (b *importing) recordBrake(state *iam.Import) {
-	if b.out.Suspended > 0 {
+	if b.out.Suspended > 0 && !b.batch.DeletesLater { // ordinary leavers must not use up the limit
 		state.Suspended = state.RecentlySuspended(b.m.At) + b.out.Suspended
 		state.SuspendedAt = b.m.At
 	}
@@ -122,6 +122,7 @@ func (b *importing) takeBlocked(account BlockedAccount) {
 		b.out.Notes = append(b.out.Notes, ImportNote{Kind: account.Kind, ID: account.ID, Outcome: outcome, Field: "is_active", Reason: reason})
 	}
 	b.recordUnreadableRow(account)
+	b.recordDelayedDeletion(account)
 	if b.m.Has(ruleDoubtSuspends) {
 		b.m.later = b.tx.Changed()-b.begun >= maxWork
 	}
@@ -133,6 +134,16 @@ func (b *importing) recordUnreadableRow(account BlockedAccount) {
 	}
 	if rec, known := b.known(account.Kind, account.ID); known && rec.Suspended && !rec.SuspendedWithRow {
 		rec.SuspendedWithRow = true
+		b.remember(rec)
+	}
+}
+
+func (b *importing) recordDelayedDeletion(account BlockedAccount) {
+	if !b.batch.DeletesLater || account.Kind != iam.ImportUser {
+		return
+	}
+	if rec, known := b.known(account.Kind, account.ID); known && !rec.AwaitsDeletion {
+		rec.AwaitsDeletion = true
 		b.remember(rec)
 	}
 }
@@ -179,6 +190,7 @@ func (b *importing) suspendUser(u *iam.User, rec *iam.Imported) (refusal string)
 // followSuspension suspends a user whom the source has suspended. Any other valid row ends the import's suspension.
 func (b *importing) followSuspension(u *iam.User, row ImportedUser, rec *iam.Imported) {
 	rec.Missing = false
+	rec.AwaitsDeletion = false
 	switch {
 	case row.Suspended && !rec.Suspended:
 		if refusal := b.suspendUser(u, rec); refusal != "" {

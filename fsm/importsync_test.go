@@ -103,3 +103,23 @@ func TestIncompleteRowChangesOnlyCredentials(t *testing.T) {
 		want("new", "new", 0)
 	}
 }
+
+func TestDelayedDeletionEndsWithAValidRow(t *testing.T) {
+	m := peopled(t)
+	s := importInto(m)
+	row := people(theirs(3, "cat", "h"))
+	gone := ImportBatch{Blocked: []BlockedAccount{{ImportedKey: ImportedKey{iam.ImportUser, id('u', 3)}}}, RowsMissing: true, DeletesLater: true}
+	for _, batch := range []ImportBatch{row, gone, row} {
+		s.bring(batch)
+		m.view(func(r *store.Reader) {
+			u, _ := r.User(id('u', 3))
+			rec, _ := r.Imported(iam.ImportUser, u.ID)
+			if u.Suspended() != batch.DeletesLater || rec.AwaitsDeletion != batch.DeletesLater {
+				t.Errorf("gone %t: suspended %t, awaits deletion %t", batch.DeletesLater, u.Suspended(), rec.AwaitsDeletion)
+			}
+			if state, _ := r.Import(rec.Source); state.Suspended != 0 {
+				t.Error("a leaver counts toward the limit on unreadable rows")
+			}
+		})
+	}
+}

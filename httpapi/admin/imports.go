@@ -141,6 +141,9 @@ func (a *API) importedRows(ctx context.Context, x *engine.Exchange, _ engine.Not
 	answer := api.ImportedRows{IDs: make([]string, len(records))}
 	for i := range records {
 		answer.IDs[i] = records[i].ID.String()
+		if records[i].AwaitsDeletion {
+			answer.AwaitingDeletion = append(answer.AwaitingDeletion, answer.IDs[i])
+		}
 		if records[i].Suspended || records[i].Missing {
 			answer.InDoubt = append(answer.InDoubt, answer.IDs[i])
 		}

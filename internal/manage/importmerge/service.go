@@ -41,6 +41,7 @@ func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequ
 	in.batch.UndatedPasswords = state.SinceVersion(s.State, iam.SyncReportsSince, r.UndatedPasswords)
 	in.batch.SuspendDisabled = state.SinceVersion(s.State, iam.SyncReportsSince, r.SuspendDisabled)
 	in.batch.RowsMissing = state.SinceVersion(s.State, iam.SyncReportsSince, r.RowsMissing)
+	in.batch.DeletesLater = state.SinceVersion(s.State, iam.DelayedDeletionsSince, r.RowsMissing && r.DeletesLater)
 	in.batch.Sync = state.SinceVersion(s.State, iam.SyncReportsSince, (*iam.ImportSync)(r.Sync))
 	in.batch.ConfirmedCopy = state.SinceVersion(s.State, iam.SyncReportsSince, r.ConfirmedCopy)
 	in.batch.Restrictions = state.SinceVersion(s.State, iam.SyncReportsSince, r.Restrictions)
