@@ -87,6 +87,8 @@ func TestPlaces(t *testing.T) {
 		{phase: following, lsn: 0x1_6B37_4200, slot: "keystone_app", system: "7301"},
 		{phase: copying, lsn: 1, slot: "s", system: "1", copied: position{"users", "00000000-0000-4000-8000-000000000001"}},
 		{phase: copying, lsn: 1, slot: "s", system: "1"},
+		{phase: copying, lsn: 1, slot: "s", system: "1", tag: newRunTag(true), copied: position{"users", "a:b c"}},
+		{phase: polling, slot: "s", system: "1", tag: newRunTag(false)},
 	} {
 		got, part := parsePlace(p.cursor(7))
 		if got != p || part != 7 {

@@ -15,6 +15,8 @@ import (
 const (
 	noDeletedUsers     = "no deleted users"
 	hadExplicitMapping = "explicit mapping"
+	// renamedPrefix is followed by the digest of a column, and by the name that it may have had.
+	renamedPrefix = "renamed "
 )
 
 // restrictingFields has the documented columns whose absence gives access, each with its effect. Applications give access by names too.
@@ -37,11 +39,13 @@ func (s *Source) planRecord(sessions bool) string {
 	for _, shape := range shapes {
 		if t := s.tables[shape]; t != nil {
 			for _, a := range t.relation.columns {
-				lines = append(lines, t.columnDigest(a.name, a.category))
+				if shape != usersShape || !slices.Contains(s.newColumns, a.name) {
+					lines = append(lines, t.columnDigest(a.name, a.category))
+				}
 			}
 		}
 	}
-	return strings.Join(lines, "\n")
+	return strings.Join(append(lines, s.possibleRenames...), "\n")
 }
 
 // isEmpty tells whether no mapping was given. A file counts even without rules, because somebody has removed them on purpose.

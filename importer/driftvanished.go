@@ -24,6 +24,8 @@ type vanishedRestriction struct {
 	shape        *tableSpec
 }
 
+func (v vanishedRestriction) isName() bool { return v.rule == "username" || v.rule == "email" }
+
 // parseRestriction returns no shape for the record's other lines.
 func parseRestriction(line string) vanishedRestriction {
 	effect, column, _ := strings.Cut(line, ".")
@@ -47,12 +49,45 @@ func (s *Source) vanishedRestrictions(record []string) (all []vanishedRestrictio
 	return all
 }
 
-// mayHaveRenamed tells whether a table is gone, or has a new column of the vanished one's type.
-func (s *Source) mayHaveRenamed(v vanishedRestriction, record []string) bool {
+// successorsOf returns a line of the planRecord for each new column that has the type of a vanished one.
+func (s *Source) successorsOf(v vanishedRestriction, record []string) (lines []string) {
 	t := s.tables[v.shape]
-	return t == nil || slices.ContainsFunc(t.relation.columns, func(a attribute) bool {
-		return !slices.Contains(record, t.columnDigest(a.name, a.category)) && slices.Contains(record, t.columnDigest(v.column, a.category))
-	})
+	if t == nil {
+		return nil
+	}
+	for _, a := range t.relation.columns {
+		digest := t.columnDigest(a.name, a.category)
+		if !slices.Contains(record, digest) && slices.Contains(record, t.columnDigest(v.column, a.category)) {
+			lines = append(lines, renamedPrefix+digest+" "+v.shape.name+"."+v.column)
+		}
+	}
+	return lines
+}
+
+// warnOfRenames repeats its warning in every run, until the old column is back, or the new one is gone or explained by the mapping.
+func (s *sender) warnOfRenames(record []string) {
+	s.source.possibleRenames = nil
+	for _, line := range record {
+		rest, isRename := strings.CutPrefix(line, renamedPrefix)
+		digest, former, _ := strings.Cut(rest, " ")
+		name, column, _ := strings.Cut(former, ".")
+		t := s.source.tables[specOf(name)]
+		if !isRename || t == nil || !s.source.hasLost(t.tableSpec, column) {
+			continue
+		}
+		for _, a := range t.relation.columns {
+			if t.columnDigest(a.name, a.category) == digest && !s.source.plansColumn(t, a.name) {
+				s.source.possibleRenames = append(s.source.possibleRenames, line)
+				s.o.Say(fmt.Sprintf("warning: %s is gone, and may have been renamed to %s, which restricts nobody in Keystone. "+
+					"In a mapping, give %[2]s its rule under tables.%s.access, or the rule ignored.", former, a.name, name))
+			}
+		}
+	}
+}
+
+func (s *Source) plansColumn(t *table, column string) bool {
+	_, hasRule := s.accessRulesOf(t)[column]
+	return hasRule || t.hasGate(column) || slices.Contains(t.columns, column)
 }
 
 func (s *Source) hasLost(shape *tableSpec, column string) bool {
@@ -69,9 +104,10 @@ func (s *Source) hasLost(shape *tableSpec, column string) bool {
 	return !t.relation.has(column) && !t.relation.mentions(column)
 }
 
-// doubtVanished returns why the source may have lost a restriction, or nil. A column that is just dropped is no reason, unless somebody gains by it.
+// doubtVanished returns why the source may have lost a restriction, or nil. A lost column is no reason, unless somebody gains by it.
 func (s *sender) doubtVanished(ctx context.Context) (doubt, err error) {
 	if s.source.mapping.IsExplicit() {
+		s.source.noteNewColumns(s.state.Restrictions)
 		return nil, nil
 	}
 	if s.state.Restrictions == "" {
@@ -79,12 +115,13 @@ func (s *sender) doubtVanished(ctx context.Context) (doubt, err error) {
 	}
 	record := strings.Split(s.state.Restrictions, "\n")
 	gone := s.source.vanishedRestrictions(record)
-	s.source.hasIncompleteRows = slices.ContainsFunc(gone, func(v vanishedRestriction) bool { return v.rule == "username" || v.rule == "email" })
+	s.source.hasIncompleteRows = slices.ContainsFunc(gone, vanishedRestriction.isName)
 	if s.hasForgottenMapping(ctx, record) {
 		s.source.hasIncompleteRows = s.source.hasIncompleteRows || mappingLocatedData(record)
 		return errForgottenMapping, nil
 	}
 	if len(gone) == 0 {
+		s.warnOfRenames(record)
 		return nil, nil
 	}
 	report, err := s.rehearse(ctx)
@@ -94,11 +131,15 @@ func (s *sender) doubtVanished(ctx context.Context) (doubt, err error) {
 	var names []string
 	for _, v := range gone {
 		wasUnused := v.shape == usersShape && v.rule == accessDeleted && slices.Contains(record, noDeletedUsers)
-		if s.source.mayHaveRenamed(v, record) || (report.mayGainBy(v) && !wasUnused) {
+		successors := s.source.successorsOf(v, record)
+		record = append(record, successors...)
+		losesData := s.source.tables[v.shape] == nil || (v.isName() && len(successors) > 0)
+		if losesData || (report.mayGainBy(v) && !wasUnused) {
 			names = append(names, v.shape.name+"."+v.column)
 		}
 	}
 	if len(names) == 0 {
+		s.warnOfRenames(record)
 		return nil, nil
 	}
 	return fmt.Errorf("the database no longer has %s, on which the last import or sync relied. %s", listed(names, 10), writeNewMapping), nil

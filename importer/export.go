@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,6 +74,11 @@ func (r *ExportReport) Changed() bool {
 // Export writes a snapshot into the documented schema, which it creates or brings up to date first. All rows are
 // written in one transaction: others see the copy as it was before or as it is afterwards, and after an error as it was.
 func Export(ctx context.Context, url string, snapshot *Snapshot, o ExportOptions) (*ExportReport, error) {
+	if !o.Overwrite && o.Before == nil {
+		if err := withTarget(ctx, url, func(conn *pgx.Conn) error { return refuseForeignRows(ctx, conn) }); err != nil {
+			return nil, err
+		}
+	}
 	if _, err := MigrateUp(ctx, url); err != nil {
 		return nil, err
 	}
@@ -106,6 +112,35 @@ func Export(ctx context.Context, url string, snapshot *Snapshot, o ExportOptions
 	}
 	report.Seconds = time.Since(begun).Seconds()
 	return report, nil
+}
+
+// refuseForeignRows refuses another system's database before any table is created in it. exporter.known checks again, under a lock.
+func refuseForeignRows(ctx context.Context, conn *pgx.Conn) error {
+	if isMigrated, err := hasColumn(ctx, conn, "keystone_export", "cluster_id"); err != nil || isMigrated {
+		return err
+	}
+	if err := cmp.Or(writable(ctx, conn), checkTables(ctx, conn)); err != nil { // --overwrite would not help
+		return err
+	}
+	for _, t := range documented {
+		var isFilled bool
+		exists, err := hasColumn(ctx, conn, quoted(t.name), t.columns[0].name)
+		if exists {
+			err = conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+quoted(t.name)+")").Scan(&isFilled)
+		}
+		if err != nil {
+			return err
+		}
+		if isFilled {
+			return foreignRows(t)
+		}
+	}
+	return nil
+}
+
+func foreignRows(t *target) error {
+	return &refusal{fmt.Sprintf("the table %s of this database has rows that did not come from a Keystone export, so nothing was changed. "+
+		"Use an empty database, or add --overwrite, which deletes all rows that do not exist in Keystone", t.name)}
 }
 
 // addColumns creates keystone_roles and the columns that later releases added. A migration would stop older releases
@@ -259,8 +294,7 @@ func (e *exporter) known(ctx context.Context) (index uint64, err error) {
 	case err != nil:
 		for _, t := range documented {
 			if !e.empty[t] {
-				return 0, &refusal{fmt.Sprintf("the table %s of this database has rows that did not come from a Keystone export, so nothing was changed. "+
-					"Use an empty database, or add --overwrite, which deletes all rows that do not exist in Keystone", t.name)}
+				return 0, foreignRows(t)
 			}
 		}
 	}

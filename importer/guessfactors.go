@@ -11,8 +11,7 @@ func (all outlines) apps(users *relation) string {
 	if len(found) > 0 || users == nil || users.query != "" || users.key() == "" {
 		return strings.Join(found, " UNION ALL ")
 	}
-	names := users.free(nil)
-	secret, on := nearest("totp_secret", names), nearest("totp_enabled", names)
+	secret, on := appColumns(users)
 	if secret == "" {
 		return all.aspNetApps(users, on)
 	}
@@ -23,6 +22,22 @@ func (all outlines) apps(users *relation) string {
 		}
 	}
 	return query
+}
+
+// appColumns returns the users' column with the secret of an app, and the flag that turns it on, such as otp_required beside otp_secret.
+// A flag with another stem, such as mfa_required, may be a policy that says nothing about voluntary apps.
+func appColumns(users *relation) (secret, flag string) {
+	names := users.free(nil)
+	secret = nearest("totp_secret", names)
+	flag = nearest("totp_enabled", names)
+	prefix, _, _ := strings.Cut(plainName(secret), "secret")
+	for _, a := range users.columns {
+		isOwnFlag := strings.TrimPrefix(plainName(a.name), "is") == prefix+"required"
+		if flag == "" && isOwnFlag && guessDemand(users, a) == accessSecondFactor {
+			flag = a.name
+		}
+	}
+	return secret, flag
 }
 
 // aspNetApps is a query for the authenticator keys of ASP.NET Core Identity, or "". A key exists as soon as its user has opened the

@@ -140,7 +140,8 @@ type sender struct {
 	// expectedSuspensions are those of the whole run; 0 until announceSuspensions has counted them.
 	expectedSuspensions int
 	// missing are the users to suspend at the end; see findMissing.
-	missing []string
+	missing   []string
+	namesakes namesakes
 
 	// See chooseFactorRule.
 	keepFactorOwners bool

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -83,11 +84,13 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int,
 		return l, &clusterError{err}
 	}
 	slices.Sort(known.InDoubt)
+	y.noteAwaitedDeletions(known.AwaitingDeletion)
 	isPlain := y.source.tables[usersShape].relation.isTable && !y.o.UnconfirmedCopy && !y.source.mayLackUsers
 	mayBeReloading := y.wasEmptied(usersShape) && (len(gone) < imported || !isAllowed)
+	isConfirmed := isPlain && y.deletionsWait && isAllowed
 	var users []missingUser
 	for _, id := range gone {
-		if !missing[id] || (isPlain && y.deletionsWait && isAllowed) {
+		if !missing[id] || (isConfirmed && !y.delaysDeletions()) {
 			l.deleted = append(l.deleted, id)
 			continue
 		}
@@ -97,36 +100,78 @@ func (y *syncer) sortGoneUsers(ctx context.Context, gone []string, imported int,
 		}
 		isSuspended := slices.Contains(u.SuspendedBy, iam.DoubtOfImport.Sources()[0])
 		_, isInDoubt := slices.BinarySearch(known.InDoubt, id)
-		switch {
-		case u.ID == "":
-		case isPlain && !isSuspended && !isInDoubt && !mayBeReloading:
-			l.deleted = append(l.deleted, id)
-		default:
-			if isSuspended && y.send.commands >= iam.SyncReportsSince {
-				l.stillSuspended = append(l.stillSuspended, id)
-			}
-			users = append(users, missingUser{id: id, username: u.Username, email: u.Email, needsSuspension: (u.IsActive || isPlain) && !isSuspended})
+		_, isAwaited := y.missingSince[id]
+		if u.ID != "" {
+			users = append(users, missingUser{
+				id:              id,
+				username:        u.Username,
+				email:           u.Email,
+				isSuspended:     isSuspended,
+				needsSuspension: (u.IsActive || isPlain) && !isSuspended,
+				isLeaver:        isConfirmed || (isPlain && !isSuspended && !isInDoubt && !mayBeReloading),
+				awaitsDeletion:  isPlain && isAwaited,
+			})
 		}
 	}
 	reused, err := y.read.reusedNames(ctx, users)
 	for _, u := range users {
+		isReplaced := reused[u.username] || reused[u.email]
+		mayWait := y.delaysDeletions() && !isReplaced
 		switch {
-		case reused[u.username] || reused[u.email]:
+		case u.awaitsDeletion && mayWait && time.Since(y.missingSince[u.id]) < y.o.DeleteAfter:
+			l.stillSuspended = append(l.stillSuspended, u.id)
+		case u.awaitsDeletion:
+			l.due = append(l.due, u.id)
+		case u.isLeaver && mayWait:
+			l.delayed = append(l.delayed, u.id)
+		case u.isLeaver, isReplaced:
 			l.deleted = append(l.deleted, u.id)
-			continue
-		case u.needsSuspension:
-			l.suspended = append(l.suspended, u.id)
-		case isPlain && y.deletionsWait:
-			l.waiting++
+		default:
+			y.keepMissingUser(&l, u, isPlain)
 		}
-		y.warnOnce("missing users", "Keystone keeps the data of some users whose rows are missing in the source. To delete these users, add --delete-missing.")
 	}
 	return l, err
 }
 
 type missingUser struct {
-	id, username, email string
-	needsSuspension     bool
+	id, username, email          string
+	isSuspended, needsSuspension bool
+	isLeaver                     bool // nothing suggests that the row will return
+	awaitsDeletion               bool // an earlier comparison has found that
+}
+
+func (y *syncer) keepMissingUser(l *loss, u missingUser, isPlain bool) {
+	if u.isSuspended && y.send.commands >= iam.SyncReportsSince {
+		l.stillSuspended = append(l.stillSuspended, u.id)
+	}
+	if u.needsSuspension {
+		l.suspended = append(l.suspended, u.id)
+	} else if isPlain && y.deletionsWait {
+		l.waiting++
+	}
+	y.warnOnce("missing users", "Keystone keeps the data of some users whose rows are missing in the source. To delete these users, add --delete-missing.")
+}
+
+// delaysDeletions tells whether a leaver is suspended first. A comparison may fall between the two steps of a reload.
+func (y *syncer) delaysDeletions() bool {
+	return y.seen != nil && !y.o.UntilIdle && y.o.DeleteAfter > 0 && y.send.commands >= iam.DelayedDeletionsSince
+}
+
+// noteAwaitedDeletions follows the cluster's list. For the users of an earlier run, the delay begins again.
+func (y *syncer) noteAwaitedDeletions(ids []string) {
+	since := make(map[string]time.Time, len(ids))
+	for _, id := range ids {
+		since[id] = cmp.Or(y.missingSince[id], time.Now())
+	}
+	y.missingSince = since
+}
+
+// delayDeletions suspends leavers. A sync in doubt deletes nobody, not even later.
+func (y *syncer) delayDeletions(ctx context.Context, ids []string) error {
+	for _, id := range ids {
+		y.missingSince[id] = time.Now()
+	}
+	return y.suspendMissing(ctx, ids, len(y.doubts) == 0)
 }
 
 // reusedNames returns the usernames and email addresses of missing users that other rows of the source have now.
@@ -156,9 +201,9 @@ func (r *reader) reusedNames(ctx context.Context, users []missingUser) (map[stri
 }
 
 // suspendMissing suspends users whose rows are gone. That can be undone, so the cluster's brake does not judge it.
-func (y *syncer) suspendMissing(ctx context.Context, ids []string) error {
+func (y *syncer) suspendMissing(ctx context.Context, ids []string, deletesLater bool) error {
 	for chunk := range slices.Chunk(ids, y.o.Batch) {
-		b := &batch{request: api.ImportRequest{BlockedUsers: chunk, MostSuspended: math.MaxInt32}}
+		b := &batch{request: api.ImportRequest{BlockedUsers: chunk, MostSuspended: math.MaxInt32, DeletesLater: deletesLater}}
 		b.request.RowsMissing = y.send.commands >= iam.SyncReportsSince
 		b.request.SuspendDisabled = b.request.RowsMissing
 		if _, err := y.ship(ctx, b, api.ConflictSkip, false); err != nil {
@@ -184,6 +229,7 @@ func (s *sender) importedRows(ctx context.Context, name string, of *tableSpec, e
 		})
 		rows.IDs = append(rows.IDs, page.IDs...)
 		rows.InDoubt = append(rows.InDoubt, page.InDoubt...)
+		rows.AwaitingDeletion = append(rows.AwaitingDeletion, page.AwaitingDeletion...)
 		if err != nil || page.Next == "" || len(rows.IDs) >= enough {
 			return rows, s.refusal(err)
 		}

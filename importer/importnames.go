@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // belongs has the cluster's messages for a name that is already taken.
@@ -28,25 +30,38 @@ func (r *reader) duplicates(ctx context.Context, t *table) (map[string]string, e
 		if _, ok := t.at[name]; !ok {
 			continue
 		}
-		sql := fmt.Sprintf(`SELECT id FROM (SELECT %s::text AS id, row_number() OVER (PARTITION BY lower(%s::text) ORDER BY %s, %s) AS nth FROM %s WHERE %s IS NOT NULL%s) AS numbered
+		sql := fmt.Sprintf(`SELECT id, name FROM (SELECT %s::text AS id, %s::text AS name, row_number() OVER (PARTITION BY lower(btrim(%[2]s::text)) ORDER BY %s, %s) AS nth FROM %s WHERE btrim(%s::text) <> ''%s) AS numbered
 			WHERE nth > 1 LIMIT %d`, t.column("id"), t.column(name), t.idle(), t.column("id"), t.sql(), t.column(name), t.held(), maxTwins)
 		if err := r.steadily(ctx, func(conn *pgx.Conn) error {
 			rows, err := conn.Query(ctx, sql)
 			if err != nil {
 				return err
 			}
-			ids, err := pgx.CollectRows(rows, pgx.RowTo[string])
-			for _, id := range ids {
-				if !slices.Contains(t.shadowed[id], name) {
+			var id, value string
+			_, err = pgx.ForEachRow(rows, []any{&id, &value}, func() error {
+				if canConflict(name, value) && !slices.Contains(t.shadowed[id], name) {
 					all[id] = name
 				}
-			}
+				return nil
+			})
 			return err
 		}); err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
+}
+
+// canConflict is false for a name that the import leaves out or replaces, such as the address "n/a".
+func canConflict(field, value string) bool {
+	var reason string
+	switch field {
+	case "email":
+		value, reason = iam.TidyEmail(value, iam.ID{})
+	case "username":
+		value, reason = iam.TidyUsername(value, iam.ID{})
+	}
+	return value != "" && reason == ""
 }
 
 // idle is the condition that nobody can log in with a row.
@@ -73,7 +88,7 @@ func (r *reader) shadows(ctx context.Context, t *table) error {
 		if !ok || slices.ContainsFunc(t.relation.unique, func(of []string) bool { return len(of) == 1 && of[0] == t.columns[at] }) {
 			continue
 		}
-		sql := fmt.Sprintf(`WITH everybody AS (SELECT %s::text AS id, lower(btrim(%s::text)) AS name, %s AS idle FROM %s WHERE %s IS NOT NULL%s)
+		sql := fmt.Sprintf(`WITH everybody AS (SELECT %s::text AS id, lower(btrim(%s::text)) AS name, %s AS idle FROM %s WHERE btrim(%s::text) <> ''%s)
 			SELECT id FROM everybody WHERE idle AND name IN (SELECT name FROM everybody WHERE NOT idle) LIMIT %d`,
 			t.column("id"), t.column(name), t.idle(), t.sql(), t.column(name), t.held(), maxTwins)
 		if err := r.steadily(ctx, func(conn *pgx.Conn) error {

@@ -2,12 +2,17 @@ package importer
 
 import (
 	"context"
-	"slices"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
+
+// namesakes holds the cluster's roles and groups by name. They are listed once for each pass over the source, not for each batch.
+type namesakes struct {
+	roles    map[string]api.Role
+	groupIDs map[string]string
+}
 
 // keepOwnScopes gives roles the scopes of the cluster's roles with the same names, if the source does not say what its roles permit.
 // The cluster would otherwise take the scopes away from everybody who holds such a role.
@@ -15,7 +20,30 @@ func (s *sender) keepOwnScopes(ctx context.Context, roles []api.ImportRole) (not
 	if s.source == nil || s.source.tables[roleScopesShape] != nil || len(roles) == 0 {
 		return nil, nil
 	}
-	for query := (client.ListQuery{PerPage: 100}); ; {
+	if s.namesakes.roles == nil {
+		if s.namesakes.roles, err = s.rolesWithScopes(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for i := range roles {
+		here := s.namesakes.roles[roles[i].Name]
+		givesUpName := here.BuiltIn && iam.IsDelegationRole(here.Name)
+		if len(here.Scopes) == 0 || here.ID == roles[i].ID || givesUpName {
+			continue
+		}
+		roles[i].Scopes = here.Scopes
+		notes = append(notes, api.ImportNote{
+			Kind: rolesShape.kind, ID: here.Name, Outcome: api.ImportKept, Field: "name",
+			Reason: "Keystone already has the role " + here.Name + ". It keeps its scopes, so the imported holders get them too: " + listed(here.Scopes, 5),
+		})
+	}
+	return notes, nil
+}
+
+// rolesWithScopes returns roles by name. A node of an earlier release lists those without scopes too.
+func (s *sender) rolesWithScopes(ctx context.Context) (map[string]api.Role, error) {
+	all := map[string]api.Role{}
+	for query := (client.ListQuery{PerPage: 100, Filters: map[string]string{"has_scopes": "true"}}); ; {
 		var page api.Roles
 		if err := s.steadily(ctx, func(ctx context.Context, c *client.Client) (err error) {
 			page, err = c.Roles(ctx, query)
@@ -23,19 +51,11 @@ func (s *sender) keepOwnScopes(ctx context.Context, roles []api.ImportRole) (not
 		}); err != nil {
 			return nil, s.refusal(err)
 		}
-		for _, here := range page.Roles {
-			i := slices.IndexFunc(roles, func(r api.ImportRole) bool { return r.Name == here.Name && r.ID != here.ID })
-			if i < 0 || (here.BuiltIn && iam.IsDelegationRole(here.Name)) || len(here.Scopes) == 0 { // such a built-in role gives up its name
-				continue
-			}
-			roles[i].Scopes = here.Scopes
-			notes = append(notes, api.ImportNote{
-				Kind: rolesShape.kind, ID: here.Name, Outcome: api.ImportKept, Field: "name",
-				Reason: "Keystone already has the role " + here.Name + ". It keeps its scopes, so the imported holders get them too: " + listed(here.Scopes, 5),
-			})
+		for _, role := range page.Roles {
+			all[role.Name] = role
 		}
 		if page.NextCursor == nil {
-			return notes, nil
+			return all, nil
 		}
 		query.Cursor = *page.NextCursor
 	}
@@ -46,18 +66,23 @@ func (s *sender) noteSharedGroups(ctx context.Context, groups []api.ImportGroup)
 	if s.source == nil || s.source.exported || len(groups) == 0 {
 		return nil, nil
 	}
-	here, err := s.clusterGroups(ctx)
-	ids := map[string]string{}
-	for id, g := range here {
-		ids[iam.Fold(g.Name)] = id
+	if s.namesakes.groupIDs == nil {
+		here, err := s.clusterGroups(ctx)
+		if err != nil {
+			return nil, err
+		}
+		s.namesakes.groupIDs = map[string]string{}
+		for id, g := range here {
+			s.namesakes.groupIDs[iam.Fold(g.Name)] = id
+		}
 	}
 	for _, g := range groups {
-		if id, exists := ids[iam.Fold(g.Name)]; exists && id != g.ID {
+		if id, exists := s.namesakes.groupIDs[iam.Fold(g.Name)]; exists && id != g.ID {
 			notes = append(notes, api.ImportNote{
 				Kind: groupsShape.kind, ID: g.Name, Outcome: api.ImportKept, Field: "name",
 				Reason: "Keystone already has the group " + g.Name + ". The imported members join it, and get its roles and applications",
 			})
 		}
 	}
-	return notes, err
+	return notes, nil
 }

@@ -27,9 +27,24 @@ func WithAnswers(ctx context.Context, url string, m Mapping, text []byte, answer
 		if err != nil {
 			return nil, err
 		}
+		if i == 0 {
+			s.forgetGuessesAbout(answers)
+		}
 		drafts[i] = s.draft.mapping.text(nil)
 	}
 	return editMapping(text, drafts[0], drafts[1])
+}
+
+// forgetGuessesAbout removes the draft's rules for answered columns that have none in the file, as a column that was added later.
+// Otherwise an answer that agrees with the guess would make no difference, and write no rule.
+func (s *Source) forgetGuessesAbout(answers map[string]Decision) {
+	for name, t := range s.draft.mapping.Tables {
+		maps.DeleteFunc(t.Access, func(column string, _ Access) bool {
+			_, isAnswered := answers[s.draft.titles[name]+"."+column]
+			_, isInFile := s.mapping.Tables[name].Access[column]
+			return isAnswered && !isInFile
+		})
+	}
 }
 
 // WithConfirmedProfile returns the text of an explicit mapping whose profile has these entries too, and is confirmed.

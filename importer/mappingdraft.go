@@ -12,7 +12,8 @@ import (
 // draft is a new mapping. It is planned with all guesses, as a mapping without a version is, and then written out: see mappingdraftsql.go.
 type draft struct {
 	mapping Mapping
-	guessed Mapping // from which it was planned
+	guessed Mapping           // from which it was planned
+	titles  map[string]string // what answers call each table
 	remarks []string
 	unused  []string // tables and columns
 	profile []ProfileEntry
@@ -68,6 +69,10 @@ func (s *Source) draftRules(ctx context.Context, conn *pgx.Conn) error {
 			return planned.undecided()
 		}
 		s.draft.remarks = planned.remarks
+		s.draft.titles = map[string]string{}
+		for shape, t := range planned.tables {
+			s.draft.titles[shape.name] = planned.titleOf(t)
+		}
 		s.draft.mapping, err = planned.explicitMapping(ctx, conn)
 		for key := range s.mapping.Decisions {
 			if means, decided := s.mapping.decision(key); decided {
@@ -171,6 +176,9 @@ func (s *Source) guessedTable(shape *tableSpec, found *relation) TableMapping {
 		if rule, _ := guessAccess(a); shape == usersShape && rule == accessIgnored && !used[a.name] && guessDemand(found, a) != "" {
 			t.Access[a.name] = Access{Rule: guessDemand(found, a)}
 		}
+	}
+	if secret, flag := appColumns(found); shape == usersShape && flag != "" && t.Access[secret].Rule != "" && s.guesses[appsShape.name].mentions(flag) {
+		t.Access[secret] = Access{Rule: accessIgnored} // only the flag demands a second factor
 	}
 	maps.Copy(t.Access, s.mapping.Tables[shape.name].Access)
 	return t

@@ -89,14 +89,15 @@ func (s *Source) identify(ctx context.Context, conn *pgx.Conn) error {
 			return err
 		}
 	}
-	err := conn.QueryRow(ctx, "SELECT system_identifier || ' ' || (SELECT oid FROM pg_database WHERE datname = current_database()) FROM pg_control_system()").
-		Scan(&s.identity)
+	err := conn.QueryRow(ctx, databaseIdentity).Scan(&s.identity)
 	var refused *pgconn.PgError
 	if errors.As(err, &refused) {
 		return nil // the provider denies access to it, so fall back to the address
 	}
 	return err
 }
+
+const databaseIdentity = "SELECT system_identifier || ' ' || (SELECT oid FROM pg_database WHERE datname = current_database()) FROM pg_control_system()"
 
 // named gives the import its name, of which ids are made.
 func (s *Source) named(name string) {

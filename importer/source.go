@@ -57,9 +57,11 @@ type Source struct {
 
 	invocation        string // see invocationOf
 	hasNoDeletedUsers bool
-	mayLackUsers      bool  // the last run has read them from another table or a query
-	hasIncompleteRows bool  // they would erase what earlier runs have imported
-	vanished          error // see doubtVanished
+	mayLackUsers      bool     // the last run has read them from another table or a query
+	hasIncompleteRows bool     // they would erase what earlier runs have imported
+	vanished          error    // see doubtVanished
+	possibleRenames   []string // lines of the planRecord; see warnOfRenames
+	newColumns        []string // see noteNewColumns
 
 	audited       auditedFactors
 	unaudited     *table   // the users of audited.unaudited
@@ -202,6 +204,8 @@ func (s *Source) explain(ctx context.Context, err error) error {
 		return sourceAwayError{s.place() + " is starting or shutting down", "it is running"}
 	case errors.As(err, &refused) && isAboutTables(refused):
 		return unreadableError{fmt.Errorf("%s %w", s.place(), s.refusal(refused))}
+	case errors.As(err, &refused) && refused.Code == "28P01": // a wrong password
+		return finalError{fmt.Errorf("%s %w", s.place(), s.refusal(refused))}
 	case errors.As(err, &refused):
 		return fmt.Errorf("%s %w", s.place(), s.refusal(refused))
 	case errors.As(err, &unreachable):

@@ -413,6 +413,8 @@ type PlannedTable struct {
 	Missing []string `json:"missing"`        // columns of the documented schema that the database lacks
 	Access  []string `json:"access"`         // columns that keep somebody out, and how
 	Note    string   `json:"note,omitempty"` // why it is left out
+	// IsAbsent says that the database has no such table, so that nothing stays behind.
+	IsAbsent bool `json:"absent,omitempty"`
 }
 
 // Plan returns what an import would read, in its order.
@@ -426,12 +428,15 @@ func (s *Source) Plan(sessions bool) (all []PlannedTable) {
 			continue
 		case t == nil && byDecision:
 			p.Source = "the decisions in the --mapping file"
+		case t == nil && s.guesses[shape.name] == nil && !slices.Contains(s.outlines.names(), shape.name):
+			p.IsAbsent = true
+			p.Note = "the table was not found, but it is optional"
 		case t == nil && s.mapping.table(shape) == "":
 			p.Note = "the whole table, because the --mapping file skips it"
 		case t == nil && s.guesses[shape.name] != nil:
 			p.Note = `the table was not found. The source may have this table under another name: run "keystone import mapping" for a suggestion`
 		case t == nil:
-			p.Note = "the table was not found, but it is optional"
+			p.Note = "the whole table, because it lacks a column that Keystone needs"
 		case shape == tokensShape && !sessions:
 			p.Source, p.Note = t.relation.where(), "the whole table; add --sessions to import it"
 		default:

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -48,25 +49,15 @@ type SyncOptions struct {
 	CopyDoubt error
 	// Status is called after any progress, and once a second.
 	Status func(SyncStatus)
-}
-
-// SyncStatus is how far the cluster follows its source.
-type SyncStatus struct {
-	Method       string    `json:"method"` // logical or polling
-	Phase        string    `json:"phase"`  // copying or following
-	At           time.Time `json:"at"`
-	LagBytes     int64     `json:"lag_bytes"`            // of the source's log that the cluster has not got; 0 when polling
-	LagSeconds   float64   `json:"lag_seconds"`          // since the oldest change that the cluster has not got, or since the last poll
-	SlotBytes    int64     `json:"slot_bytes,omitempty"` // of its log that the source keeps
-	LSN          string    `json:"lsn,omitempty"`        // up to which the cluster has everything
-	Transactions int64     `json:"transactions"`         // of the source, in this run
-	Created      int64     `json:"created"`
-	Updated      int64     `json:"updated"`
-	Unchanged    int64     `json:"unchanged"`
-	Deleted      int64     `json:"deleted"`
-	Refused      int64     `json:"refused"`
-	InDoubt      bool      `json:"in_doubt,omitempty"` // changes are held back
-	api.RefusalEffects
+	// ReviewEvery is the time between two searches for new tables, and for news in the profile; 0 = FullEvery.
+	ReviewEvery time.Duration
+	// DeleteAfter is how long a continuous sync that polls keeps a missing user suspended, before it deletes them. 0 deletes at once.
+	DeleteAfter time.Duration
+	// Reopen, if not nil, makes a continuous sync start over after a failure. It opens the source as a new run would, and updates
+	// the options about copies.
+	Reopen func(context.Context, *SyncOptions) (*Source, error)
+	// RenewsSlot makes such a sync also start over after it has dropped an overgrown slot.
+	RenewsSlot bool
 }
 
 // guardEvery is how often the slot is looked at.
@@ -94,6 +85,14 @@ type syncer struct {
 	tablesReviewed     time.Time          // see reviewTablesWhenDue
 
 	polls, comparisons pacer
+
+	tag          string // of this run; see syncPlace
+	startedOver  bool
+	isFailing    bool // until it has caught up again
+	lastFailure  string
+	isDisplaced  bool                 // a report has found the cursor elsewhere
+	missingSince map[string]time.Time // of the users who await their deletion
+	missesBlock  atomic.Bool          // see findUnappliedBlock
 
 	doubts          map[string]error // by kinds such as iam.SyncDoubtsCopy
 	heldBack        bool             // the cluster may lack changes, until all rows are sent without a doubt
@@ -125,7 +124,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 	y := s.newSyncer(o)
 	err := y.begin(ctx)
 	if err == nil {
-		err = y.runThroughMigrations(ctx)
+		err = y.runUntilStopped(ctx)
 		y.reportEnd(ctx, err != nil && ctx.Err() == nil)
 	}
 	y.read.disconnect(ctx)
@@ -139,6 +138,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 func (s *Source) newSyncer(o SyncOptions) *syncer {
 	s.named(o.Name)
 	o.RateLimits = o.RateLimits || s.exported
+	o.ReviewEvery = cmp.Or(o.ReviewEvery, o.FullEvery)
 	if o.Slot == "" {
 		o.Slot = SlotName(o.Name)
 	}
@@ -164,7 +164,7 @@ func (s *Source) newSyncer(o SyncOptions) *syncer {
 	o.Confirmed = maps.Clone(o.Confirmed)
 	return &syncer{
 		source: s, o: o, retry: map[rowKey]bool{}, held: map[api.ImportDeleted]bool{}, imported: map[*tableSpec]int{},
-		doubts: map[string]error{}, warned: map[string]bool{},
+		doubts: map[string]error{}, warned: map[string]bool{}, tag: newRunTag(o.UntilIdle),
 		send: &sender{o: o.Options, report: &Report{}, source: s, waits: min(o.Patience, atFirst)},
 		read: &reader{source: s, sessions: o.Sessions, keyed: true, rows: o.Batch, patience: o.Patience, say: o.Say},
 	}
@@ -197,8 +197,13 @@ func (y *syncer) begin(ctx context.Context) (err error) {
 	if y.source.vanished, err = y.send.doubtVanished(ctx); err != nil {
 		return err
 	}
-	y.setDoubt(iam.SyncDoubtsCopy, y.o.CopyDoubt)
 	y.setDoubt(iam.SyncDoubtsRestriction, y.source.Doubt())
+	return y.chooseStart(ctx)
+}
+
+// chooseStart decides whether the sync can go on from its stored place.
+func (y *syncer) chooseStart(ctx context.Context) error {
+	y.setDoubt(iam.SyncDoubtsCopy, y.o.CopyDoubt)
 	y.warnOfQuestions(y.source)
 	if (y.o.DeleteMissing || y.heldBack) && y.kept.phase == following {
 		y.kept = syncPlace{} // only a comparison finds the missing users
@@ -214,6 +219,10 @@ func (y *syncer) run(ctx context.Context) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.Go(func() error {
 		y.watchProfile(groupCtx)
+		return nil
+	})
+	group.Go(func() error {
+		y.watchNewColumns(groupCtx)
 		return nil
 	})
 	group.Go(func() error { return y.replicateOrPoll(groupCtx) })
@@ -236,7 +245,7 @@ func (y *syncer) replicateOrPoll(ctx context.Context) error {
 		}
 		if y.o.Method == SyncLogical {
 			y.withdraw(ctx, y.createdPublication)
-			return fmt.Errorf("the sync cannot use logical replication, because %w. To sync without replication, use --method polling", err)
+			return finalError{fmt.Errorf("the sync cannot use logical replication, because %w. To sync without replication, use --method polling", err)}
 		}
 		why = cannot.why
 	}
@@ -324,20 +333,27 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 
 // makeSlot makes the slot. The source keeps its log from the first moment on, so that is guarded as well.
 func (y *syncer) makeSlot(ctx context.Context, conn *pgx.Conn) error {
-	return y.guarded(ctx, func(ctx context.Context) error { return createSlot(ctx, conn, y.o.Slot) })
+	return y.guarded(ctx, func(ctx context.Context) error {
+		return y.pollDuring(ctx, func(ctx context.Context) error { return createSlot(ctx, conn, y.o.Slot) })
+	})
 }
 
 // guarded does something while the disk of the source is guarded.
 func (y *syncer) guarded(ctx context.Context, do func(context.Context) error) error {
+	return runBeside(ctx, do, y.guard)
+}
+
+// runBeside runs two functions until the first one returns, or the second one fails.
+func runBeside(ctx context.Context, do, beside func(context.Context) error) error {
 	done := errors.New("done")
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.Go(func() error {
 		if err := do(groupCtx); err != nil {
 			return err
 		}
-		return done // ends the guard
+		return done // ends the other one
 	})
-	group.Go(func() error { return y.guard(groupCtx) })
+	group.Go(func() error { return beside(groupCtx) })
 	err := group.Wait()
 	if errors.Is(err, done) {
 		return nil
@@ -428,39 +444,6 @@ func (y *syncer) guard(ctx context.Context) error {
 	}
 }
 
-// lag notes how far the cluster is behind, by the clock and the log of the source.
-func (y *syncer) lag(is slotState) {
-	y.status.set(func(s *SyncStatus) {
-		s.SlotBytes, s.LagSeconds = is.retained, 0
-		s.LagBytes = int64(is.lsn) - int64(max(y.status.lsn, is.confirmed))
-		if s.LagBytes < 0 {
-			s.LagBytes = 0
-		}
-		if !y.status.oldest.IsZero() {
-			s.LagSeconds = max(0, is.now.Sub(y.status.oldest).Seconds())
-		}
-	})
-}
-
-func (y *syncer) tell() {
-	if y.o.Status != nil {
-		y.o.Status(y.status.get(time.Now()))
-	}
-}
-
-// count adds up what came of a request.
-func (y *syncer) count(answer api.ImportResponse, refused int) {
-	y.status.set(func(s *SyncStatus) {
-		s.Created += int64(answer.Created)
-		s.Updated += int64(answer.Updated)
-		s.Unchanged += int64(answer.Unchanged)
-		s.Deleted += int64(answer.Deleted)
-		s.Restricted += answer.Restricted
-		s.Suspended += answer.Suspended
-		s.Refused += int64(answer.Refused + refused)
-	})
-}
-
 // steadily calls use, and retries while the source is unavailable, for up to Patience.
 func (y *syncer) steadily(ctx context.Context, use func() error) error {
 	var since time.Time
@@ -478,6 +461,9 @@ func (y *syncer) steadily(ctx context.Context, use func() error) error {
 			y.o.Say(whyRetrying(err))
 		}
 		if time.Since(since) > y.o.Patience {
+			if isSlotInUse(err) {
+				return finalError{y.source.explain(ctx, err)}
+			}
 			return y.source.explain(ctx, err)
 		}
 		if err := wait.Sleep(ctx, pause); err != nil {

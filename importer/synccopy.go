@@ -36,6 +36,7 @@ func (y *syncer) everything(ctx context.Context, from position) error {
 	y.read.disconnect(ctx)       // a snapshot of now
 	defer y.read.disconnect(ctx) // an open one would block migrations and vacuum at the source
 	y.send.expectedSuspensions = 0
+	y.send.namesakes = namesakes{}
 	began := time.Now()
 	if y.doubts[iam.SyncDoubtsUnreadable] == nil { // which holds back more than any review could
 		if err := y.reviewSource(ctx); err != nil {
@@ -73,6 +74,9 @@ func (y *syncer) everything(ctx context.Context, from position) error {
 	if err := group.Wait(); err != nil {
 		return err
 	}
+	y.isFailing = false
+	y.status.set(func(*SyncStatus) { y.status.compared = began })
+	y.seen.forgetOldNotes()
 	y.heldBack = len(y.doubts) > 0
 	y.nextComparison = time.Now().Add(max(y.o.FullEvery, y.comparisons.restAfter(began)))
 	return y.read.steadily(ctx, func(conn *pgx.Conn) error {

@@ -29,7 +29,7 @@ func (e *MassDeletionError) Error() string {
 // gone deletes the rows that the source has no more, unless they are too many or their table is empty. For users, see sortGoneUsers.
 func (y *syncer) gone(ctx context.Context) error {
 	deleted := map[*tableSpec][]string{}
-	var suspended []string
+	var suspended, delayed []string
 	var tooMany, refused error
 	empty, err := y.reviewTruncated(ctx)
 	if err != nil {
@@ -49,7 +49,8 @@ func (y *syncer) gone(ctx context.Context) error {
 			continue
 		}
 		tooMany = cmp.Or(tooMany, l.tooMany)
-		deleted[s] = l.deleted
+		deleted[s] = slices.Concat(l.deleted, l.due)
+		delayed = append(delayed, l.delayed...)
 		suspended = slices.Concat(suspended, l.suspended, l.stillSuspended)
 	}
 	if empty == nil && y.doubts[iam.SyncDoubtsUnreadable] == nil {
@@ -62,7 +63,10 @@ func (y *syncer) gone(ctx context.Context) error {
 	y.deletionsWait = tooMany != nil
 	y.setDoubt(iam.SyncDoubtsEmptyTable, empty)
 	y.setDoubt(iam.SyncDoubtsDeletion, tooMany)
-	if err := y.suspendMissing(ctx, suspended); err != nil {
+	if err := y.suspendMissing(ctx, suspended, false); err != nil {
+		return err
+	}
+	if err := y.delayDeletions(ctx, delayed); err != nil {
 		return err
 	}
 	p := &request{y: y}
@@ -75,6 +79,8 @@ func (y *syncer) gone(ctx context.Context) error {
 // loss is what one table has lost, and the reasons to take that for a mistake.
 type loss struct {
 	deleted, suspended []string
+	delayed            []string // users to suspend now, and to delete later
+	due                []string // users whose delay is over. They counted toward the limit when it began
 	stillSuspended     []string // the cluster may not know yet that their rows are gone
 	waiting            int      // users whom a mass deletion has suspended
 	tooMany, empty     error
@@ -92,7 +98,7 @@ func (y *syncer) lossOf(ctx context.Context, s *tableSpec) (l loss, err error) {
 			return l, err
 		}
 	}
-	if y.admitDeletions(s, len(l.deleted)+len(l.suspended)+l.waiting, imported) != nil {
+	if y.admitDeletions(s, len(l.deleted)+len(l.delayed)+len(l.suspended)+l.waiting, imported) != nil {
 		l.tooMany = &MassDeletionError{Table: s.name, Gone: len(missing), Imported: imported}
 	}
 	deletesUnasked := !isAllowed && (y.wasEmptied(s) || (s == usersShape && !y.o.DeleteMissing && !y.source.exported))

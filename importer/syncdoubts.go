@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
@@ -115,27 +116,43 @@ func dropAllButBlocks(r *api.ImportRequest) {
 
 // reportWhenDue tells the cluster of a continuous sync's doubts, and that it is alive.
 func (y *syncer) reportWhenDue(ctx context.Context) {
-	hasNews := !slices.Equal(y.reported.Doubts, slices.Sorted(maps.Keys(y.doubts)))
+	state := iam.SyncRunning
+	if y.isFailing {
+		state = iam.SyncFailed
+	}
+	hasNews := y.reported.State != state || !slices.Equal(y.reported.Doubts, y.alarms())
 	if !y.o.UntilIdle && (hasNews || time.Since(y.reportedAt) >= iam.SyncReportEvery) {
-		y.report(ctx, iam.SyncRunning)
+		y.report(ctx, state)
 	}
 }
+
+// alarms returns the doubts to report. A block that the mapping misses rings like a doubt, but holds nothing back.
+func (y *syncer) alarms() []string {
+	kinds := slices.Collect(maps.Keys(y.doubts))
+	if y.missesBlock.Load() {
+		kinds = append(kinds, iam.SyncDoubtsRestriction)
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
+}
+
+// hasRun tells whether a continuous sync has begun to work, which shows that its arguments are right.
+func (y *syncer) hasRun() bool { return y.reported.State != "" }
 
 // reportEnd tells the cluster how the sync has ended. One that failed before it began to work leaves the earlier report in place.
 func (y *syncer) reportEnd(ctx context.Context, failed bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
 	defer cancel()
-	wasRunning := y.reported.State == iam.SyncRunning
-	hasNews := y.send.state.Sync != nil || len(y.doubts) > 0 || y.o.ConfirmsCopy
+	hasNews := y.send.state.Sync != nil || len(y.alarms()) > 0 || y.o.ConfirmsCopy
 	switch {
-	case failed && wasRunning:
+	case failed && y.hasRun():
 		y.report(ctx, iam.SyncFailed)
-	case !failed && (wasRunning || hasNews), y.doubts[iam.SyncDoubtsUnreadable] != nil:
+	case !failed && (y.hasRun() || hasNews), y.doubts[iam.SyncDoubtsUnreadable] != nil:
 		y.reportStop(ctx)
 	}
 }
 
-// reportStop allows for another run of the same source, which ends a continuous sync by moving the cursor.
+// reportStop allows for another run of the same source, which has moved the cursor.
 func (y *syncer) reportStop(ctx context.Context) {
 	state := iam.SyncStopped
 	if now, err := y.send.ask(ctx); err == nil && now.Cursor != "" {
@@ -154,10 +171,10 @@ func hasRunningSync(state api.ImportState) bool {
 
 // report never ends the sync. If it fails, the cluster raises the alarm by itself.
 func (y *syncer) report(ctx context.Context, state string) {
-	y.reported = api.ImportSync{State: state, Doubts: slices.Sorted(maps.Keys(y.doubts))}
+	y.reported = api.ImportSync{State: state, Doubts: y.alarms()}
 	y.reportedAt = time.Now()
 	var err error
-	if y.send.commands < iam.SyncReportsSince {
+	if y.send.commands < iam.DelayedDeletionsSince {
 		err = y.send.askCommandVersion(ctx)
 	}
 	if y.send.commands >= iam.SyncReportsSince {
@@ -165,9 +182,13 @@ func (y *syncer) report(ctx context.Context, state string) {
 		if cursor == "" || y.heldBack {
 			cursor = y.cursor()
 		}
+		if id, isSingle := strings.CutPrefix(y.tag, singleRun); isSingle { // it reports only at its end
+			cursor = strings.Replace(cursor, y.tag, finishedRun+id, 1)
+		}
 		_, err = y.send.send(ctx, api.ImportRequest{Cursor: cursor, Sync: &y.reported})
 	}
-	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
+	y.isDisplaced = y.recovers() && errors.Is(err, errElsewhere)
+	if !y.isDisplaced && err != nil && !errors.Is(ctx.Err(), context.Canceled) {
 		y.o.Say("warning: the sync could not report its state to the cluster: " + err.Error())
 	}
 }
@@ -175,6 +196,7 @@ func (y *syncer) report(ctx context.Context, state string) {
 // cursor has no place in the source's log while changes are held back, so that the next run reads all rows.
 func (y *syncer) cursor() string {
 	place := y.kept
+	place.tag = y.tag
 	if y.heldBack || place.phase == "" {
 		place.phase = polling
 	}

@@ -28,11 +28,15 @@ func isAboutTables(e *pgconn.PgError) bool {
 func (y *syncer) runThroughMigrations(ctx context.Context) error {
 	hasWorked := y.source.hasWorkedFor(y.send.state)
 	for {
-		switch err := y.run(ctx); {
+		err := y.doubts[iam.SyncDoubtsUnreadable] // from before the sync started over
+		if err == nil {
+			err = y.run(ctx)
+		}
+		switch {
 		case err != nil && y.source.planAgain(ctx, y.o.Name):
 			y.o.Say("Reading the whole source database again, because a table was created or dropped. " +
 				"This can happen when the database is also the target of \"keystone export\".")
-		case errors.As(err, new(unreadableError)) && (y.reported.State == iam.SyncRunning || hasWorked):
+		case errors.As(err, new(unreadableError)) && (y.hasRun() || hasWorked):
 			if err := y.revokeUntilReadable(ctx, err); err != nil {
 				return err
 			}
@@ -67,7 +71,9 @@ func (y *syncer) beginUnreadable(ctx context.Context, cause error) {
 }
 
 func (y *syncer) warnOfBlindness(ctx context.Context, err error) {
-	if err != nil && ctx.Err() == nil {
+	if y.recovers() && errors.Is(err, errElsewhere) {
+		y.isDisplaced = true
+	} else if err != nil && ctx.Err() == nil {
 		y.warnOnce(err.Error(), "the sync can't tell who is disabled: "+err.Error())
 	}
 }

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"crypto/rand"
 	"fmt"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ type syncPlace struct {
 	lsn    pglogrepl.LSN
 	slot   string
 	system string
+	tag    string   // of the run that has stored it; "" for an earlier release
 	copied position // when copying
 }
 
@@ -27,8 +29,26 @@ const (
 // syncCursor begins the cursor of a sync.
 const syncCursor = "sync "
 
+// A run's tag is one of these words and a random ID. It tells a displaced sync whether to wait, to go on or to end.
+const (
+	continuousRun = "continuous:"
+	singleRun     = "once:"
+	finishedRun   = "finished:"
+)
+
+func newRunTag(untilIdle bool) string {
+	id := rand.Text()[:8]
+	if untilIdle {
+		return singleRun + id
+	}
+	return continuousRun + id
+}
+
 func (p syncPlace) cursor(part int) string {
 	text := fmt.Sprintf("%s%s %s %s %s %d", syncCursor, p.phase, p.lsn, dash(p.slot), dash(p.system), part)
+	if p.tag != "" {
+		text += " " + p.tag
+	}
 	if p.phase == copying {
 		text += " " + p.copied.String()
 	}
@@ -56,7 +76,11 @@ func parsePlace(cursor string) (p syncPlace, part int) {
 		return syncPlace{}, 0
 	}
 	if len(words) == 6 {
-		p.copied, _ = parsePosition(words[5])
+		copied := words[5]
+		if tag, after, _ := strings.Cut(copied, " "); strings.Contains(tag, ":") {
+			p.tag, copied = tag, after
+		}
+		p.copied, _ = parsePosition(copied)
 	}
 	p.lsn = lsn
 	return p, part

@@ -20,9 +20,31 @@ type seen struct {
 	seed maphash.Seed
 	rows map[seenKey]uint64
 	sent int // rows sent in the current poll
+
+	notes, earlierNotes map[uint64]bool // digests, since the last comparison and before
 }
 
-func newSeen() *seen { return &seen{seed: maphash.MakeSeed(), rows: map[seenKey]uint64{}} }
+func newSeen() *seen {
+	return &seen{seed: maphash.MakeSeed(), rows: map[seenKey]uint64{}, notes: map[uint64]bool{}}
+}
+
+// repeatsNote keeps each comparison from adding the same notes to the report.
+func (s *seen) repeatsNote(n api.ImportNote) bool {
+	if s == nil {
+		return false
+	}
+	digest := maphash.Comparable(s.seed, n)
+	repeats := s.notes[digest] || s.earlierNotes[digest]
+	s.notes[digest] = true
+	return repeats
+}
+
+func (s *seen) forgetOldNotes() {
+	if s != nil {
+		s.earlierNotes = s.notes
+		s.notes = map[uint64]bool{}
+	}
+}
 
 type seenKey struct{ kind, id string }
 
@@ -67,7 +89,7 @@ func (s *seen) siftRefusedUsers(r *api.ImportRequest, news map[seenKey]uint64) {
 		if stays, hasRow := isNew[id]; hasRow {
 			return !stays
 		}
-		return !s.isNew(news, seenKey{usersShape.kind, id}, []any{"blocked", r.RowsMissing})
+		return !s.isNew(news, seenKey{usersShape.kind, id}, []any{"blocked", r.RowsMissing, r.DeletesLater})
 	})
 }
 
@@ -156,7 +178,9 @@ func (y *syncer) rest(ctx context.Context, polled time.Time, d time.Duration) er
 			return err
 		}
 		y.polled(polled)
-		y.reportWhenDue(ctx)
+		if err := y.showSignOfLife(ctx); err != nil {
+			return err
+		}
 	}
 }
 
@@ -200,6 +224,7 @@ func (y *syncer) updated(ctx context.Context, since time.Time) error {
 	if y.status.get(time.Now()).AtBrake == 0 { // rows at the brake come with each poll, and are counted again with the next full one
 		y.send.expectedSuspensions = 0
 	}
+	y.send.namesakes = namesakes{}
 	p, gone := &request{y: y}, map[*tableSpec][]string{}
 	for _, s := range sendOrder {
 		t := y.source.tables[s]
@@ -283,25 +308,4 @@ func (r *reader) updatedAfter(ctx context.Context, conn *pgx.Conn, t *table, aft
 		return nil, err
 	}
 	return page, r.link(ctx, conn, t, page)
-}
-
-// DropSync removes a sync's slot and the default publication, so that the source stops retaining its log.
-func (s *Source) DropSync(ctx context.Context, slot, publication string) (slotDropped, publicationDropped bool, err error) {
-	if slotDropped, err = s.dropSlot(ctx, slot); err != nil || publication != DefaultPublication {
-		return slotDropped, false, err // another publication was made by others
-	}
-	conn, err := dial(ctx, s.config)
-	if err != nil {
-		return slotDropped, false, s.explain(ctx, err)
-	}
-	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
-	var exists bool
-	err = conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_publication WHERE pubname = $1)", publication).Scan(&exists)
-	if err == nil && exists {
-		_, err = conn.Exec(ctx, "DROP PUBLICATION "+pgx.Identifier{publication}.Sanitize())
-	}
-	if err != nil {
-		return slotDropped, false, errors.Join(fmt.Errorf("the publication %s could not be dropped", publication), s.explain(ctx, err))
-	}
-	return slotDropped, exists, nil
 }

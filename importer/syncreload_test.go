@@ -2,6 +2,7 @@ package importer_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer"
@@ -143,4 +144,36 @@ func TestMissingLastAdministratorIsSuspendedOnceThereIsAnother(t *testing.T) {
 	if err := stop(); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestPollingSuspendsBeforeItDeletes(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, "CREATE SCHEMA saved; CREATE TABLE saved.rows AS TABLE users")
+	o := recovering(t, database, importer.SyncPolling, n)
+	o.DeleteAfter = time.Hour
+	caughtUp(t, database, o)
+	all := countUsers(t, n)
+	after := func(change, want string, deleted int) {
+		t.Helper()
+		execute(t, database, change)
+		testwait.Until(t, change, func() bool { return shutOut(t, n) == want && countUsers(t, n) == all-deleted })
+	}
+	stop := background(t, database, o)
+	after("DELETE FROM users WHERE id <= 2", "user1 suspended, user2 suspended", 0)
+	after("DELETE FROM users WHERE id <= 4", "user1 suspended, user2 suspended, user3 suspended, user4 suspended", 0)
+	awaitDoubts(t, n, o.Name, "") // those who wait don't add up to a mass deletion
+	after("INSERT INTO users SELECT * FROM saved.rows WHERE id <= 2", "user3 suspended, user4 suspended", 0)
+	after("UPDATE users SET username = 'user3' WHERE id = 9", "user4 suspended", 1)
+	after("UPDATE users SET status = 'deleted' WHERE id = 5", "user4 suspended", 2)
+	if err := stop(); err != nil {
+		t.Fatal(err)
+	}
+	importFrom(t, database, o.Options)
+	if got := caughtUp(t, database, o); got.Deleted != 1 || got.ComparedSecondsAgo <= 0 {
+		t.Errorf("a one-time run: %+v", got)
+	}
+
+	o.DeleteAfter = 300 * time.Millisecond
+	keepSyncing(t, database, n, o)
+	after("DELETE FROM users WHERE id = 6", "", 4)
 }

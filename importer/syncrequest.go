@@ -127,7 +127,7 @@ func (y *syncer) remember(refused []rowKey) {
 // ship sends a batch and returns the rows that were refused because of a conflict. With hold, the caller will resend these rows,
 // so their notes are not reported yet.
 func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold bool) (waits []rowKey, err error) {
-	if err := y.suspendMissing(ctx, y.holdBack(&b.request)); err != nil {
+	if err := y.suspendMissing(ctx, y.holdBack(&b.request), false); err != nil {
 		return nil, err
 	}
 	news := y.seen.sift(&b.request)

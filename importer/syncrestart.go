@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,7 +67,12 @@ func OpenForSync(ctx context.Context, url string, m Mapping, o SyncOptions) (*So
 			y.setDoubt(iam.SyncDoubtsUnreadable, nil)
 			return source, nil
 		}
-		if err := y.rest(ctx, since, max(o.Every, y.polls.restAfter(began))); err != nil {
+		err = y.rest(ctx, since, max(o.Every, y.polls.restAfter(began)))
+		if errors.Is(err, errElsewhere) {
+			err = y.awaitTurn(ctx)
+			y.seen = newSeen()
+		}
+		if err != nil && (ctx.Err() != nil || y.endsFor(err)) {
 			return nil, err
 		}
 	}

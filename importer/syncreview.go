@@ -55,7 +55,7 @@ func (y *syncer) warnOfQuestions(s *Source) {
 // reviewTablesWhenDue looks for restrictions, second factors and a ban on keystone login in the tables that the sync does not follow.
 // conn must not be in a transaction.
 func (y *syncer) reviewTablesWhenDue(ctx context.Context, conn *pgx.Conn) error {
-	if time.Since(y.tablesReviewed) < max(y.o.FullEvery, guardEvery) {
+	if time.Since(y.tablesReviewed) < max(y.o.ReviewEvery, guardEvery) {
 		return nil
 	}
 	return y.doubtRestrictions(y.reviewTables(ctx, conn))
@@ -99,6 +99,21 @@ func (y *syncer) watchProfile(ctx context.Context) {
 				y.o.Say("warning: " + e.Warning())
 			}
 		}
+		if y.o.UntilIdle || wait.Sleep(ctx, max(y.o.ReviewEvery, restShare*time.Since(began))) != nil {
+			return
+		}
+	}
+}
+
+// watchNewColumns runs beside the sync too. It reads rows only if a new column looks like a restriction.
+func (y *syncer) watchNewColumns(ctx context.Context) {
+	for y.source.mapping.IsExplicit() {
+		began := time.Now()
+		if block, err := y.source.findUnappliedBlock(ctx); err == nil { // the sync itself reports users that can't be read
+			if wasKnown := y.missesBlock.Swap(block != ""); block != "" && !wasKnown {
+				y.o.Say("warning: " + block + ". Then restart the sync.")
+			}
+		}
 		if y.o.UntilIdle || wait.Sleep(ctx, max(y.o.FullEvery, restShare*time.Since(began))) != nil {
 			return
 		}
@@ -111,12 +126,7 @@ func (s *Source) reviewUsers(ctx context.Context, conn *pgx.Conn, ids []string) 
 		return nil
 	}
 	planned := s.tables[usersShape]
-	now := *planned
-	if query := planned.relation.query; query != "" {
-		now.relation, err = queried(ctx, conn, usersShape.name, query)
-	} else {
-		now.relation, err = relationOf(ctx, conn, []string{planned.relation.schema}, planned.relation.name)
-	}
+	now, err := s.currentUsersTable(ctx, conn)
 	if err != nil || now.relation == nil { // a missing table is reported when its rows are read
 		return err
 	}
@@ -125,11 +135,22 @@ func (s *Source) reviewUsers(ctx context.Context, conn *pgx.Conn, ids []string) 
 			return newStatusColumnError{now.relation.name, a.name}
 		}
 	}
-	_, undecided, err := s.reviewIgnoredColumns(ctx, conn, &now, ids)
+	_, undecided, err := s.reviewIgnoredColumns(ctx, conn, now, ids)
 	if ids != nil && len(undecided) > 0 { // only the whole column shows whether it is free text
-		_, undecided, err = s.reviewIgnoredColumns(ctx, conn, &now, nil)
+		_, undecided, err = s.reviewIgnoredColumns(ctx, conn, now, nil)
 	}
 	return errors.Join(append(undecided, err)...)
+}
+
+// currentUsersTable returns the planned table with the columns that it has now. Its relation is nil if it is gone.
+func (s *Source) currentUsersTable(ctx context.Context, conn *pgx.Conn) (now *table, err error) {
+	now = new(*s.tables[usersShape])
+	if planned := now.relation; planned.query != "" {
+		now.relation, err = queried(ctx, conn, usersShape.name, planned.query)
+	} else {
+		now.relation, err = relationOf(ctx, conn, []string{planned.schema}, planned.name)
+	}
+	return now, err
 }
 
 func (t *table) hasGate(column string) bool {

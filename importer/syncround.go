@@ -61,10 +61,13 @@ func (y *syncer) connected(ctx context.Context) error {
 					return err
 				}
 			}
-			y.reportWhenDue(groupCtx)
+			if err := y.showSignOfLife(groupCtx); err != nil {
+				return err
+			}
 			if err := y.round(groupCtx, f, conn); err != nil {
 				return err
 			}
+			y.isFailing = false
 		}
 	})
 	if err = group.Wait(); errors.Is(err, errIdle) {
@@ -79,7 +82,7 @@ func (y *syncer) connected(ctx context.Context) error {
 func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 	waiting, oldest, received := f.changes.waiting()
 	y.status.behind(y.kept.lsn, oldest)
-	if waiting == 0 && !y.o.UntilIdle {
+	if waiting == 0 && !y.o.UntilIdle && !y.isFailing {
 		if received > y.kept.lsn+idleStep {
 			return y.keep(ctx, f, received)
 		}
@@ -209,7 +212,11 @@ func (y *syncer) request(ctx context.Context, r api.ImportRequest, onConflict st
 	}
 	r.Cursor = y.cursor()
 	y.send.o.OnConflict = onConflict
-	if answer, err = y.send.send(ctx, r); err != nil {
+	answer, err = y.send.send(ctx, r)
+	for errors.Is(err, errElsewhere) && y.overtakesContinuousRun(ctx) {
+		answer, err = y.send.send(ctx, r)
+	}
+	if err != nil {
 		return answer, &clusterError{err}
 	}
 	y.count(answer, 0)
@@ -225,7 +232,7 @@ func (e *clusterError) Unwrap() error { return e.error }
 
 // note reports a note about a row.
 func (y *syncer) note(n api.ImportNote) error {
-	if y.o.Note == nil {
+	if y.o.Note == nil || (!y.o.UntilIdle && y.seen.repeatsNote(n)) {
 		return nil
 	}
 	return y.o.Note(n)
@@ -235,6 +242,7 @@ func (y *syncer) note(n api.ImportNote) error {
 func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []rowKey) error {
 	y.read.names = map[*tableSpec]map[string]string{} // of this snapshot
 	y.send.expectedSuspensions = 0
+	y.send.namesakes = namesakes{}
 	ids := map[*tableSpec][]string{}
 	for _, row := range rows {
 		ids[row.tableSpec] = append(ids[row.tableSpec], row.id)

@@ -7,7 +7,31 @@ import (
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/keystone-auth/keystone/api"
 )
+
+// SyncStatus is how far the cluster follows its source.
+type SyncStatus struct {
+	Method       string    `json:"method"` // logical or polling
+	Phase        string    `json:"phase"`  // copying or following
+	At           time.Time `json:"at"`
+	LagBytes     int64     `json:"lag_bytes"`            // of the source's log that the cluster has not got; 0 when polling
+	LagSeconds   float64   `json:"lag_seconds"`          // since the oldest change that the cluster has not got, or since the last poll
+	SlotBytes    int64     `json:"slot_bytes,omitempty"` // of its log that the source keeps
+	LSN          string    `json:"lsn,omitempty"`        // up to which the cluster has everything
+	Transactions int64     `json:"transactions"`         // of the source, in this run
+	Created      int64     `json:"created"`
+	Updated      int64     `json:"updated"`
+	Unchanged    int64     `json:"unchanged"`
+	Deleted      int64     `json:"deleted"`
+	Refused      int64     `json:"refused"`
+	InDoubt      bool      `json:"in_doubt,omitempty"` // changes are held back
+	api.RefusalEffects
+
+	// ComparedSecondsAgo is the age of the last comparison of all rows, when polling. Only a comparison finds deleted rows and changed roles.
+	ComparedSecondsAgo float64 `json:"compared_seconds_ago,omitempty"`
+}
 
 // statusBoard holds the status that both the sync loop and the guard update.
 type statusBoard struct {
@@ -15,6 +39,8 @@ type statusBoard struct {
 	status SyncStatus
 	lsn    pglogrepl.LSN // up to which the cluster has everything
 	oldest time.Time     // when the oldest change was committed that it has not got; zero = there is none
+
+	compared time.Time // when the last complete comparison began
 }
 
 func (b *statusBoard) set(change func(*SyncStatus)) {
@@ -28,6 +54,9 @@ func (b *statusBoard) get(now time.Time) SyncStatus {
 	defer b.mu.Unlock()
 	s := b.status
 	s.At = now.UTC().Truncate(time.Millisecond)
+	if s.Method == SyncPolling && !b.compared.IsZero() {
+		s.ComparedSecondsAgo = now.Sub(b.compared).Seconds()
+	}
 	return s
 }
 
@@ -39,6 +68,39 @@ func (b *statusBoard) behind(lsn pglogrepl.LSN, oldest time.Time) {
 		if oldest.IsZero() {
 			s.LagSeconds = 0
 		}
+	})
+}
+
+// lag notes how far the cluster is behind, by the clock and the log of the source.
+func (y *syncer) lag(is slotState) {
+	y.status.set(func(s *SyncStatus) {
+		s.SlotBytes, s.LagSeconds = is.retained, 0
+		s.LagBytes = int64(is.lsn) - int64(max(y.status.lsn, is.confirmed))
+		if s.LagBytes < 0 {
+			s.LagBytes = 0
+		}
+		if !y.status.oldest.IsZero() {
+			s.LagSeconds = max(0, is.now.Sub(y.status.oldest).Seconds())
+		}
+	})
+}
+
+func (y *syncer) tell() {
+	if y.o.Status != nil {
+		y.o.Status(y.status.get(time.Now()))
+	}
+}
+
+// count adds up what came of a request.
+func (y *syncer) count(answer api.ImportResponse, refused int) {
+	y.status.set(func(s *SyncStatus) {
+		s.Created += int64(answer.Created)
+		s.Updated += int64(answer.Updated)
+		s.Unchanged += int64(answer.Unchanged)
+		s.Deleted += int64(answer.Deleted)
+		s.Restricted += answer.Restricted
+		s.Suspended += answer.Suspended
+		s.Refused += int64(answer.Refused + refused)
 	})
 }
 

@@ -2,6 +2,7 @@ package importer_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
@@ -12,10 +13,17 @@ func TestVanishedRestrictionLetsNobodyIn(t *testing.T) {
 	database, n := tenUsers(t)
 	execute(t, database, `ALTER TABLE users ADD is_active bool, ADD expires_at date, ADD deleted_at date, ADD totp_enabled bool;
 		UPDATE users SET is_active = id <> 1, expires_at = CASE id WHEN 2 THEN date '2020-01-01' END;
+		UPDATE users SET locked_until = '2090-01-01 00:00:00' WHERE id = 4;
+		UPDATE users SET deleted_at = now() WHERE id = 5;
 		CREATE TABLE authenticator_apps (user_id int PRIMARY KEY, secret text)`)
 	o := syncing(t, n)
 	o.Method = importer.SyncPolling
-	importFrom(t, database, o.Options)
+	planned := open(t, database) // it reads totp_enabled without a question, because nobody has it yet
+	execute(t, database, "UPDATE users SET totp_enabled = true WHERE id = 6")
+	if _, err := planned.Import(t.Context(), o.Options); err != nil {
+		t.Fatal(err)
+	}
+	execute(t, database, "UPDATE users SET totp_enabled = NULL")
 	execute(t, database, "UPDATE users SET status = 'banned' WHERE id = 3")
 	const column = "ALTER TABLE users RENAME %s TO %s"
 	for name, rename := range map[string]string{
@@ -136,4 +144,25 @@ func TestUserDeletedDuringASyncStaysDeleted(t *testing.T) {
 	}
 	execute(t, database, "ALTER TABLE users DROP deleted_at")
 	wantDoubtWithoutMapping(t, database, o, "users.deleted_at")
+}
+
+func TestPossibleRenameOnlyWarns(t *testing.T) {
+	database, n := tenUsers(t)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	var said string
+	o.Say = func(text string) { said += text }
+	importFrom(t, database, o.Options)
+	execute(t, database, "ALTER TABLE users DROP locked_until, ADD last_seen text")
+	for id := 1; id <= 3; id++ {
+		execute(t, database, fmt.Sprintf("UPDATE users SET status = CASE id WHEN %d THEN 'banned' ELSE 'active' END", id))
+		importFrom(t, database, o.Options)
+		wantShutOut(t, n, fmt.Sprintf("user%d disabled", id))
+	}
+	if err := syncWithMappingText(t, database, o, "tables: {users: {access: {last_seen: ignored}}}"); err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Count(said, "users.locked_until is gone, and may have been renamed to last_seen"); got != 3 {
+		t.Errorf("%d warnings, want one for each run before the answer: %s", got, said)
+	}
 }

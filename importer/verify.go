@@ -208,6 +208,9 @@ func Verify(ctx context.Context, source *Source, snapshot *Snapshot, o VerifyOpt
 		if err := v.run(ctx, r); err != nil {
 			return err
 		}
+		if err := v.checkNewColumns(ctx, source, state.Restrictions); err != nil {
+			return err
+		}
 		v.completeReport(source)
 		report.NewInProfile, err = source.NewInProfile(ctx)
 		return err

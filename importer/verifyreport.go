@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -20,6 +21,17 @@ func (v *verifier) countUser(s *api.ImportUser, here iam.User) {
 		roles = slices.DeleteFunc(roles, func(name string) bool { return name == given })
 	}
 	v.report.Outcome.addMember(roles, sortedNames(here.Groups, v.now.groupName))
+}
+
+// checkNewColumns adds one difference for all users whom a new column seems to block.
+func (v *verifier) checkNewColumns(ctx context.Context, s *Source, record string) error {
+	s.noteNewColumns(record)
+	block, err := s.findUnappliedBlock(ctx)
+	if block != "" {
+		v.report.Same = false
+		v.report.Differences = append(v.report.Differences, Difference{Kind: usersShape.kind, What: Different, Reason: block})
+	}
+	return err
 }
 
 // completeReport adds who was not imported, and everything in which a change would have gone unnoticed.

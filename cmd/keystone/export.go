@@ -173,8 +173,7 @@ func takeSnapshot(ctx context.Context, c *client.Client) (*importer.Snapshot, er
 	return &importer.Snapshot{Store: opened, ClusterID: unpacked.Meta.ClusterID, StateHash: unpacked.Meta.StateHash}, nil
 }
 
-// hasMoved tells whether a node has another state than the snapshot. The log index would not do: it moves without a
-// change, too.
+// hasMoved tells whether a node has other data than the snapshot. The audit entries about taking that snapshot don't count.
 func hasMoved(ctx context.Context, c *client.Client, since *importer.Snapshot) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, operator.AskTimeout)
 	defer cancel()
@@ -189,7 +188,10 @@ func hasMoved(ctx context.Context, c *client.Client, since *importer.Snapshot) (
 			hash, index = n.StateHash, n.StateHashIndex
 		}
 	}
-	return hash != since.StateHash, nil
+	meta, err := since.Store.Meta()
+	isSameHistory := status.ClusterID == since.ClusterID && index >= meta.Index
+	isIdle := isSameHistory && status.UnchangedSince > 0 && status.UnchangedSince <= meta.Index
+	return hash != since.StateHash && !isIdle, err
 }
 
 // rows is a progress of rows, by table or kind.
@@ -240,5 +242,9 @@ func noteOmissions(cmd *cobra.Command, snapshot *importer.Snapshot, o exportOpti
 	}
 	if meta.Rows["links"] > 0 && !o.accounts {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: this export does not say which users are linked to accounts at identity providers, such as Google: to include these links, add --connected-accounts")
+	}
+	notes, _ := snapshot.UnusableElsewhere() // likewise
+	for _, note := range notes {
+		fmt.Fprintln(cmd.ErrOrStderr(), "note: "+note)
 	}
 }

@@ -62,6 +62,9 @@ func printPlanAtTerminal(out io.Writer, verdict string, plan []importer.PlannedT
 		}
 	}
 	for _, p := range plan {
+		if p.IsAbsent {
+			continue
+		}
 		if p.Note != "" {
 			printWrapped(out, "", p.Name+", not imported: "+p.Note)
 			continue

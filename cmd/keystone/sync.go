@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/signal"
 	"slices"
 	"strconv"
@@ -16,15 +17,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/importer"
-	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// syncPatience is how long a sync waits for a source or a cluster that has gone away. Its slot is guarded meanwhile.
+// syncPatience is how long a sync waits for a source or a cluster that has gone away, before that counts as a failure.
 const syncPatience = 10 * time.Minute
+
+// compareEvery is how often a polling sync compares all rows, unless --full-every is given.
+const compareEvery = 30 * time.Second
+
+// reloadTime is how long a table may take to be filled again, without a polling sync deleting its users.
+const reloadTime = 10 * time.Minute
 
 func syncCommand() *cobra.Command {
 	var run syncRun
@@ -34,7 +39,7 @@ func syncCommand() *cobra.Command {
 		Long: `Keeps copying changes from a PostgreSQL database to Keystone until you stop the command. Use it after "keystone import",
 until everybody has moved to Keystone. A change that you make in Keystone is kept, unless the same field also changes in
 the PostgreSQL database. If the command is interrupted, run it again. It continues where it stopped, even if you run it
-on a different machine.
+on a different machine. After an outage or another import of the same database, it starts over by itself.
 
 If possible, the command uses logical replication. The database then needs wal_level = logical, a role with REPLICATION,
 and primary keys. The command creates a publication and a replication slot, reads all rows once, and then follows
@@ -48,12 +53,12 @@ Other doubts, such as a moved database, may not. So check the result with "keyst
 
 Because of the replication slot, the database keeps its write-ahead log until Keystone has read it. The log therefore
 grows while this command is not running. While it runs, the command checks the size of the log. Above
---max-slot-bytes, it drops the slot and ends with an error, so that the disk does not fill up. When you choose that
-limit, expect one gigabyte of log for every few million changed rows.
+--max-slot-bytes, it drops the slot, so that the disk does not fill up, and starts over. If you set that flag, it ends
+with an error instead. Expect one gigabyte of log for every few million changed rows.
 
 Without logical replication, the command polls the database. Every few seconds (--every), it reads the rows that have a
-new value in the column updated_at. At longer intervals (--full-every), it compares all rows, to find deleted rows and
-changed roles.
+new value in the column updated_at. Every 30 seconds (see --full-every), it compares all rows, to find deleted rows and
+changed roles. A user whose row is gone is suspended, and deleted ten minutes later.
 
 When everybody has moved to Keystone, run keystone import sync --drop.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import sync
@@ -94,12 +99,13 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.s.Method, "method", importer.SyncAuto, "how to find changes: \"logical\" (logical replication), \"polling\" (by the column updated_at), or \"auto\" (logical replication if possible)")
 	f.StringVar(&r.s.Slot, "slot", "", "name of the PostgreSQL replication slot (default: keystone_NAME, where NAME is the name of the import)")
 	f.StringVar(&r.s.Publication, "publication", importer.DefaultPublication, "PostgreSQL publication to use. Any publication other than the default must already exist")
-	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "maximum size of the write-ahead log that PostgreSQL keeps for the replication slot. Above this size, the command drops the slot and stops")
+	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "maximum size of the write-ahead log that PostgreSQL keeps for the replication slot. Above this size, the command drops the slot. It then stops if you have set this flag, and otherwise starts over")
 	f.BoolVar(&r.s.UntilIdle, "until-idle", false, "stop as soon as Keystone has caught up with the database")
 	f.BoolVar(&r.s.DeleteMissing, "delete-missing", false, "also delete the users who have left a view or query, and the missing users who are suspended already")
 	f.BoolVar(&r.drop, "drop", false, "remove the replication slot and the publication "+importer.DefaultPublication+" from the database, and exit without importing")
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
-	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
+	f.StringVar(&r.full, "full-every", "10m", "time between full checks, which look for new tables and values and, with polling, compare all rows. "+
+		"Unless you set this flag, the rows are also compared every 30 seconds. Comparing takes at most a tenth of the time")
 	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how far back each poll looks for rows that were committed late. Set it longer than your slowest transaction")
 	f.StringVar(&r.most, "most-deleted", "0", "if more rows than this are gone from a table at once, suspend their users and delete nothing. "+
 		"With 0, the limit depends on the table's size: 10% up to 1,000 rows, 100 rows up to 2,000 rows, and 5% above that. Deleting 3 rows is then always allowed")
@@ -180,6 +186,13 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 	live := newLiveLine(cmd.ErrOrStderr())
 	show := &syncProgress{cmd: cmd, live: live, json: r.json}
 	r.s.Note, r.s.Patience, r.s.Say, r.s.Status = r.o.Note, syncPatience, live.say, show.status
+	r.s.ReviewEvery = r.s.FullEvery
+	if !cmd.Flags().Changed("full-every") {
+		r.s.FullEvery = compareEvery
+	}
+	r.s.DeleteAfter = reloadTime
+	r.s.RenewsSlot = !cmd.Flags().Changed("max-slot-bytes")
+	r.s.Reopen = sourceReopener(cmd, url, mapping)
 	source, err := importer.OpenForSync(ctx, url, mapping, r.s)
 	live.end()
 	if errors.Is(err, context.Canceled) && !r.s.UntilIdle {
@@ -204,6 +217,35 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 		return brakeError(show.now.RefusalEffects)
 	}
 	return err
+}
+
+// sourceReopener returns importer.SyncOptions.Reopen. It reads the mapping again, which an import may have changed.
+func sourceReopener(cmd *cobra.Command, url string, first importer.Mapping) func(context.Context, *importer.SyncOptions) (*importer.Source, error) {
+	path, _ := cmd.Flags().GetString("mapping")
+	name, _ := cmd.Flags().GetString("name")
+	return func(ctx context.Context, o *importer.SyncOptions) (*importer.Source, error) {
+		mapping := first
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() > 0 { // a pipe can't be read again
+			if mapping, err = importer.ReadMapping(path); err != nil {
+				return nil, err
+			}
+			mapping.Schema = first.Schema
+		}
+		source, err := importer.OpenAgain(ctx, url, mapping)
+		if err != nil {
+			return nil, err
+		}
+		followed := o.Name
+		o.Name = name
+		o.CopyDoubt = nil
+		if err := nameSync(ctx, cmd, source, o); err != nil {
+			return nil, err
+		}
+		if o.Name != followed {
+			return nil, fmt.Errorf("%s no longer has the users of the import %s", source.Where(), followed)
+		}
+		return source, nil
+	}
 }
 
 // syncAsking runs the sync, and again if somebody at the terminal agrees to a mass deletion. Nothing holds a transaction at the
@@ -246,80 +288,6 @@ func (r *syncRun) nameSlot(source *importer.Source) {
 	r.s.Slot = cmp.Or(r.s.Slot, importer.SlotName(cmp.Or(r.s.Name, source.Name())))
 }
 
-// remove is keystone import sync --drop.
-func (r *syncRun) remove(ctx context.Context, cmd *cobra.Command, url string, mapping importer.Mapping) error {
-	source, err := importer.OpenForDrop(ctx, url, mapping)
-	if err != nil {
-		r.dropWithoutSource(ctx, cmd)
-		return err
-	}
-	r.nameSlot(source)
-	slot, publication, err := source.DropSync(ctx, r.s.Slot, r.s.Publication)
-	if err != nil {
-		return err
-	}
-	if err := r.endAlarms(ctx, cmd, source); err != nil && client.CodeOf(err) != string(iam.NotFound) {
-		printWrapped(cmd.ErrOrStderr(), "note: ", "no node was told that the sync is over. If keystone doctor reports this sync, run the command again on a node.")
-	}
-	if r.json {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"slot": r.s.Slot, "slot_dropped": slot, "publication": r.s.Publication, "publication_dropped": publication})
-	}
-	for _, one := range []struct {
-		what    string
-		dropped bool
-		foreign bool
-	}{
-		{cli.Wording(cmd.OutOrStdout(), "slot ", "replication slot ") + r.s.Slot, slot, false},
-		{"publication " + r.s.Publication, publication, r.s.Publication != importer.DefaultPublication},
-	} {
-		out, outcome := cmd.OutOrStdout(), "was dropped"
-		if !one.dropped {
-			reason := "does not exist, so there was nothing to drop"
-			if one.foreign {
-				reason = "was not dropped, because Keystone did not create it"
-			}
-			outcome = cli.Wording(out, "is not there, or not ours to drop", reason)
-		}
-		fmt.Fprintf(out, "The %s %s.\n", one.what, outcome)
-	}
-	return nil
-}
-
-// dropWithoutSource ends the alarms about a database that was switched off. Only --name can say which sync is meant.
-func (r *syncRun) dropWithoutSource(ctx context.Context, cmd *cobra.Command) {
-	note := "if the database is gone for good, run this on a node with --name and the name that keystone doctor shows. That ends the alarms."
-	if r.s.Name != "" && r.endAlarms(ctx, cmd, nil) == nil {
-		note = "keystone doctor no longer reports this sync, but nothing was removed from the database."
-	}
-	printWrapped(cmd.ErrOrStderr(), "note: ", note)
-}
-
-// endAlarms tells the cluster that a sync which has died or was in doubt is no longer needed. With --name, the source may be nil.
-func (r *syncRun) endAlarms(ctx context.Context, cmd *cobra.Command, source *importer.Source) error {
-	nodes, err := importNodes(cmd)
-	if err != nil {
-		return err
-	}
-	name := r.s.Name
-	if name == "" {
-		if name, err = source.RecognizeName(ctx, importer.Options{Nodes: nodes}); err != nil {
-			return err
-		}
-	}
-	state, err := nodes[0].ImportState(ctx, name)
-	if err != nil || state.Sync == nil {
-		return err
-	}
-	_, err = nodes[0].Import(ctx, api.ImportRequest{
-		Source:     name,
-		After:      state.Cursor,
-		Cursor:     state.Cursor,
-		OnConflict: api.ConflictSkip,
-		Sync:       &api.ImportSync{State: iam.SyncStopped},
-	})
-	return err
-}
-
 // logEvery is how often a sync that nobody watches says how far it is.
 const logEvery = 30 * time.Second
 
@@ -338,7 +306,7 @@ func (p *syncProgress) status(s importer.SyncStatus) {
 	p.now = s
 	if p.live.terminal && !p.json {
 		p.live.end()
-		fmt.Fprintf(cli.Unfiltered(p.live.out), "\r\033[K%s", syncLine(s))
+		fmt.Fprintf(cli.Unfiltered(p.live.out), "\r\033[K%s", runningSyncLine(s))
 		p.live.open = true
 		return
 	}
@@ -359,7 +327,7 @@ func (p *syncProgress) tell() {
 		_ = json.NewEncoder(p.cmd.OutOrStdout()).Encode(p.now)
 		return
 	}
-	fmt.Fprintf(p.live.out, "%s  %s\n", p.now.At.Format(time.RFC3339), syncLine(p.now))
+	fmt.Fprintf(p.live.out, "%s  %s\n", p.now.At.Format(time.RFC3339), runningSyncLine(p.now))
 }
 
 // last tells how it ended.
@@ -392,6 +360,13 @@ func syncSummary(s importer.SyncStatus) string {
 	}
 	return fmt.Sprintf("The sync has stopped. It used %s. %s. Rows: %d created, %d updated, %d unchanged, %d deleted, %d refused.",
 		method, progress, s.Created, s.Updated, s.Unchanged, s.Deleted, s.Refused)
+}
+
+func runningSyncLine(s importer.SyncStatus) string {
+	if s.ComparedSecondsAgo == 0 {
+		return syncLine(s)
+	}
+	return fmt.Sprintf("%s; all rows compared %.0f s ago", syncLine(s), s.ComparedSecondsAgo)
 }
 
 func syncLine(s importer.SyncStatus) string {

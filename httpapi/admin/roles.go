@@ -13,11 +13,13 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
+var withAnyScope = engine.Parameter{Name: "has_scopes", Text: "Only roles with at least one scope (`true`), or with none (`false`).", Schema: engine.Object{{"type", "boolean"}}}
+
 func (a *API) roleRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/roles", Handle: engine.Handle(a.roles), Permission: iam.ScopeReadRoles,
-			Doc: engine.Doc{Tag: "Roles", Summary: "List roles", ID: "listRoles", Query: []engine.Parameter{withScope}, Success: "One page of roles.", Sorts: []string{"name", "created_at"}, Rising: true},
+			Doc: engine.Doc{Tag: "Roles", Summary: "List roles", ID: "listRoles", Query: []engine.Parameter{withScope, withAnyScope}, Success: "One page of roles.", Sorts: []string{"name", "created_at"}, Rising: true},
 		},
 		{
 			Method: "POST", Path: "/roles", Handle: engine.Handle(a.createRole), Permission: iam.ScopeWriteRoles, Body: engine.BodyJSON, Created: true, Idempotent: true,
@@ -75,6 +77,10 @@ func (a *API) roles(_ context.Context, x *engine.Exchange, _ engine.Nothing) (ou
 	if err != nil {
 		return out, err
 	}
+	hasScopes, err := x.OneOf("has_scopes", "true", "false")
+	if err != nil {
+		return out, err
+	}
 	place := func(role iam.Role) engine.Position {
 		return engine.PlaceOf(query, role.ID, map[string]string{"name": iam.Fold(role.Name), "created_at": engine.ByTime(role.CreatedAt)})
 	}
@@ -82,7 +88,8 @@ func (a *API) roles(_ context.Context, x *engine.Exchange, _ engine.Nothing) (ou
 		var shown []iam.Role
 		holds := holdersOf(r, x.Query("scope"))
 		shown, out.Page = engine.PaginateTable(query, r.Roles, r.Role, place, func(role iam.Role) bool {
-			return query.Finds(role.Name, role.Description) && holds(role.Scopes)
+			fitsScopes := hasScopes == "" || (hasScopes == "true") == (len(role.Scopes) > 0)
+			return fitsScopes && query.Finds(role.Name, role.Description) && holds(role.Scopes)
 		})
 		out.Roles = engine.Each(shown, func(role iam.Role) api.Role { return roleOf(r, role) })
 		return nil

@@ -19,12 +19,12 @@ const pageSyncDoubts = "reference/imports.html#when-a-sync-is-in-doubt"
 
 var syncDiedText = text{
 	syncDied, critical, "Syncs that have failed or no longer report: %d.",
-	"People who are disabled in the source database can still sign in. Start the sync again. If you no longer need it, run it once with --drop.",
+	"People who are disabled in the source database can still sign in. Read the sync's output, and start it again if it has ended. If you no longer need it, run it once with --drop.",
 	"", "move/databases-and-files.html#while-both-systems-run",
 }
 
 var syncWithholdsText = text{
-	syncWithholds, critical, "Syncs that take access away but give none: %d.",
+	syncWithholds, critical, "Syncs that withhold new access, or that miss a new restriction: %d.",
 	"The source database has moved, or no longer fits the mapping. Follow the advice in the sync's output.",
 	"", pageSyncDoubts,
 }

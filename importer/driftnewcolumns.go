@@ -1,0 +1,86 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// An explicit mapping applies no guess, so a column such as deleted_at that is added later has no effect. That must not pass for
+// "no difference". An older column without a rule is another matter, because people delete wrong guesses from a draft.
+
+// noteNewColumns finds the users' columns that have appeared since an earlier run. They stay out of the planRecord, and so stay new,
+// until the mapping accounts for them.
+func (s *Source) noteNewColumns(record string) {
+	s.newColumns = nil
+	if record == "" || !s.mapping.IsExplicit() {
+		return
+	}
+	users := s.tables[usersShape]
+	lines := strings.Split(record, "\n")
+	for _, a := range users.relation.columns {
+		if !slices.Contains(lines, users.columnDigest(a.name, a.category)) && !s.accountsForColumn(a.name) {
+			s.newColumns = append(s.newColumns, a.name)
+		}
+	}
+}
+
+func (s *Source) accountsForColumn(column string) bool {
+	users := s.tables[usersShape]
+	_, isListed := s.mapping.Profile.Unused[s.titleOf(users)+"."+column]
+	origin := s.originOf(users)
+	return isListed || s.plansColumn(users, column) || (origin != nil && s.sqlReads(origin, column))
+}
+
+// findUnappliedBlock describes the new columns by which a mapping without a version would block somebody who can sign in, or returns "".
+func (s *Source) findUnappliedBlock(ctx context.Context) (string, error) {
+	if !s.mapping.IsExplicit() {
+		return "", nil
+	}
+	conn, err := dial(ctx, s.config)
+	if err != nil {
+		return "", s.explain(ctx, err)
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
+	guessed, err := s.guessNewColumns(ctx, conn)
+	if err != nil || guessed == nil {
+		return "", s.explain(ctx, err)
+	}
+	users := s.tables[usersShape]
+	who, err := users.countWhere(ctx, conn, anyOf([]string{guessed.gone, guessed.out})+" AND NOT "+users.idle()+users.held())
+	if err != nil || who.count == 0 {
+		return "", s.explain(ctx, err)
+	}
+	var answers []string
+	for _, g := range guessed.gates {
+		answers = append(answers, fmt.Sprintf("--answer '%s.%s=%s'", s.titleOf(users), g.column.name, Decision(g.means)))
+	}
+	return fmt.Sprintf("a new column seems to block %s, but the mapping does not use it. Run keystone import --dry-run with your --mapping and %s. "+
+		"If the column does not affect access, answer ignored", who, strings.Join(answers, " ")), nil
+}
+
+// guessNewColumns returns the users' table with only the gates of its new columns, or nil if there are none.
+func (s *Source) guessNewColumns(ctx context.Context, conn *pgx.Conn) (*table, error) {
+	now, err := s.currentUsersTable(ctx, conn)
+	if err != nil || now.relation == nil {
+		return nil, err
+	}
+	known := map[string]Access{}
+	for _, a := range now.relation.columns {
+		isNew := !s.tables[usersShape].relation.has(a.name) || slices.Contains(s.newColumns, a.name)
+		if !isNew || s.accountsForColumn(a.name) {
+			known[a.name] = Access{Rule: accessIgnored}
+		}
+	}
+	now.explicit = false
+	unversioned := &Source{goesOn: true, mapping: Mapping{Tables: map[string]TableMapping{usersShape.name: {Access: known}}}}
+	gates, _, err := unversioned.gatesOf(ctx, conn, now)
+	if err != nil || len(gates) == 0 {
+		return nil, err
+	}
+	now.guard(gates)
+	return now, nil
+}

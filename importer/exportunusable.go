@@ -1,0 +1,67 @@
+package importer
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// mostNamed is how many clients, roles or users one note names.
+const mostNamed = 50
+
+// UnusableElsewhere describes the access in an export that only Keystone understands, and that the FastAPI service would lose.
+func (s *Snapshot) UnusableElsewhere() (notes []string, err error) {
+	err = s.view(func(now *side) error {
+		if clients := now.clientsWithNewSecrets(); len(clients) > 0 {
+			notes = append(notes, "only Keystone can check the secrets of these clients, so give them new ones in another system: "+listed(clients, mostNamed))
+		}
+		if held := now.rolesThroughGroups(); len(held) > 0 {
+			notes = append(notes, "these roles are held only through groups, so they are not in the table user_roles: "+listed(held, mostNamed))
+		}
+		if users := now.expiringUsers(); len(users) > 0 {
+			notes = append(notes, "the table users has no expiry dates, so another system keeps these accounts open: "+listed(users, mostNamed))
+		}
+		return nil
+	})
+	return notes, err
+}
+
+func (s *side) clientsWithNewSecrets() (ids []string) {
+	for c := range clientKind.all(s) {
+		if c.SecretHash == "" && len(c.SecretDigest) > 0 {
+			ids = append(ids, c.ClientID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+func (s *side) expiringUsers() (names []string) {
+	for u := range userKind.all(s) {
+		if u.Active && u.ExpiresAt != 0 {
+			names = append(names, u.Username)
+		}
+	}
+	return names
+}
+
+// rolesThroughGroups returns each role with the users who hold it only in that way.
+func (s *side) rolesThroughGroups() (held []string) {
+	holders := map[string][]string{}
+	for u := range userKind.all(s) {
+		if len(u.Groups) == 0 {
+			continue
+		}
+		for _, id := range iam.Without(access.CurrentHeldIDs(s.Reader, u), u.Roles) {
+			if role, isRole := s.Role(id); isRole {
+				holders[role.Name] = append(holders[role.Name], u.Username)
+			}
+		}
+	}
+	for role, users := range holders {
+		held = append(held, role+" ("+listed(users, 10)+")")
+	}
+	slices.Sort(held)
+	return held
+}

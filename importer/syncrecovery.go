@@ -1,0 +1,271 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
+)
+
+// A sync that has ended revokes nothing. So a continuous one answers every failure in the same way: it reports, waits and starts over.
+
+const (
+	// longestPause is the most time between two attempts.
+	longestPause = 15 * time.Second
+	// abandonedAfter is how long an unfinished one-time run may be silent before the sync takes over.
+	abandonedAfter = 2 * time.Minute
+)
+
+// finalError ends even a continuous sync, because only other arguments can help, or because another one does its work.
+type finalError struct{ error }
+
+// Unwrap returns the error itself.
+func (e finalError) Unwrap() error { return e.error }
+
+var errOtherMapping = errors.New("the last run had another mapping, and this one would give access that the other has denied. Give both the same --mapping")
+
+func (y *syncer) recovers() bool { return y.o.Reopen != nil && !y.o.UntilIdle }
+
+func (y *syncer) runUntilStopped(ctx context.Context) error {
+	err := y.runThroughMigrations(ctx)
+	var pause time.Duration
+	for err != nil && ctx.Err() == nil && !y.endsFor(err) {
+		if !y.isFailing {
+			pause = min(y.o.Every, time.Second)
+		}
+		y.startedOver = true
+		y.read.disconnect(ctx)
+		y.send.waits = min(y.o.Patience, atFirst) // nobody guards the slot while a request waits
+		y.reportFailure(ctx, err)
+		if err := wait.Sleep(ctx, pause); err != nil {
+			return err
+		}
+		pause = min(2*pause, longestPause)
+		if err = y.startOver(ctx); err == nil {
+			err = y.runThroughMigrations(ctx)
+		}
+	}
+	return err
+}
+
+// endsFor tells whether the sync must not start over after an error.
+func (y *syncer) endsFor(err error) bool {
+	var refused *client.Error
+	switch {
+	case !y.recovers(), errors.As(err, new(finalError)):
+		return true
+	case errors.As(err, new(*slotError)):
+		return !y.o.RenewsSlot
+	case errors.Is(err, errElsewhere):
+		return false
+	case !y.hasRun() && !y.startedOver:
+		return true
+	case errors.As(err, &refused):
+		wasToldToFail := refused.Status == http.StatusConflict && y.o.OnConflict == api.ConflictFail
+		return wasToldToFail || refused.Status == http.StatusUnauthorized || refused.Status == http.StatusForbidden
+	}
+	return false
+}
+
+// reportFailure raises the alarm, unless the sync only makes way for another run.
+func (y *syncer) reportFailure(ctx context.Context, err error) {
+	if errors.Is(err, errElsewhere) {
+		y.o.Say("Another run has imported from the same source. The sync starts over when that run has finished.")
+		return
+	}
+	cause := causeOnly{err}.Error()
+	if full, isFull := errors.AsType[*slotError](err); isFull {
+		cause = "it has dropped its replication slot, because " + full.why
+	}
+	if !y.isFailing || cause != y.lastFailure {
+		y.o.Say("warning: the sync has failed, and keeps trying to start over: " + cause)
+	}
+	y.isFailing = true
+	y.lastFailure = cause
+	y.reportWhenDue(ctx)
+}
+
+// showSignOfLife is reportWhenDue for a sync with nothing to send, which would not otherwise notice another run.
+func (y *syncer) showSignOfLife(ctx context.Context) error {
+	y.reportWhenDue(ctx)
+	if y.isDisplaced {
+		return errElsewhere
+	}
+	return nil
+}
+
+// startOver is begin for a sync that has failed. Its doubts stay, because only their own causes or a person may end them.
+func (y *syncer) startOver(ctx context.Context) error {
+	if err := y.awaitTurn(ctx); err != nil {
+		return err
+	}
+	if err := y.reopenSource(ctx); err != nil {
+		return err
+	}
+	y.seen = nil
+	y.createdPublication = false
+	y.send.waits = y.o.Patience
+	clear(y.retry)
+	clear(y.imported)
+	return y.chooseStart(ctx)
+}
+
+// awaitTurn waits until no one-time run is at work, and takes over the stored place. It writes nothing, which would end that run.
+func (y *syncer) awaitTurn(ctx context.Context) error {
+	var last api.ImportState
+	for moved := time.Now(); ; {
+		if err := y.freeOvergrownSlot(ctx); err != nil {
+			return err
+		}
+		now, err := y.send.ask(ctx)
+		if err != nil {
+			return err
+		}
+		if now.Cursor != last.Cursor || !now.UpdatedAt.Equal(last.UpdatedAt) {
+			moved = time.Now()
+		}
+		last = now
+		switch other := y.otherRun(now); {
+		case other == continuousRun:
+			return finalError{errElsewhere}
+		case other == finishedRun, time.Since(moved) > min(y.o.Patience, abandonedAfter):
+			if now.Cursor != y.send.state.Cursor {
+				y.reportedAt = time.Time{} // the other run may have replaced the last report
+			}
+			now.Restrictions = cmp.Or(now.Restrictions, y.send.state.Restrictions) // a reset erases them
+			y.send.state = now
+			y.kept, y.part = parsePlace(now.Cursor)
+			y.isDisplaced = false
+			return nil
+		}
+		if err := wait.Sleep(ctx, min(y.o.Every, guardEvery)); err != nil {
+			return err
+		}
+	}
+}
+
+// otherRun returns the kind of run that holds the cursor, or finishedRun if none does.
+func (y *syncer) otherRun(now api.ImportState) string {
+	place, _ := parsePlace(now.Cursor)
+	isOwn := now.Cursor == y.send.state.Cursor || place.tag == y.tag
+	switch {
+	case isOwn, now.Cursor == ended, strings.HasPrefix(place.tag, finishedRun):
+		return finishedRun
+	case place.phase == "", strings.HasPrefix(place.tag, singleRun):
+		return singleRun
+	case now.Sync != nil && now.Sync.State == iam.SyncStopped:
+		return finishedRun
+	}
+	return continuousRun
+}
+
+// overtakesContinuousRun lets a one-time sync begin although a busy continuous one has just moved the cursor. That one then waits.
+func (y *syncer) overtakesContinuousRun(ctx context.Context) bool {
+	if own, _ := parsePlace(y.send.state.Cursor); !y.o.UntilIdle || own.tag == y.tag {
+		return false
+	}
+	now, err := y.send.ask(ctx)
+	if other, _ := parsePlace(now.Cursor); err != nil || !strings.HasPrefix(other.tag, continuousRun) {
+		return false
+	}
+	y.send.state.Cursor = now.Cursor
+	return true
+}
+
+// freeOvergrownSlot does the guard's work between two attempts.
+func (y *syncer) freeOvergrownSlot(ctx context.Context) error {
+	if y.system == "" {
+		return nil
+	}
+	conn, err := dial(ctx, y.source.config)
+	if err != nil {
+		return nil //nolint:nilerr // a source that is down fills no disk
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
+	is, err := slotOf(ctx, conn, y.o.Slot)
+	if why := is.endangered(y.o.MaxSlotBytes); err == nil && is.ours && !is.active && why != "" {
+		return y.giveUp(ctx, &slotError{why})
+	}
+	return nil
+}
+
+// reopenSource makes a new plan, because the other run may have had one. The old plan stays if the database no longer fits the
+// mapping, or if the new one would answer a doubt by guessing.
+func (y *syncer) reopenSource(ctx context.Context) error {
+	o := y.o
+	fresh, err := y.o.Reopen(ctx, &o)
+	if err != nil {
+		if !y.source.isSameDatabase(ctx) {
+			return err
+		}
+		y.o.Say("warning: the sync goes on with its earlier mapping: " + err.Error())
+		fresh, o = y.source, y.o
+	}
+	y.o.UnconfirmedCopy = o.UnconfirmedCopy
+	y.o.ConfirmsCopy = o.ConfirmsCopy
+	y.o.CopyDoubt = o.CopyDoubt
+	y.send.o.ConfirmsCopy = o.ConfirmsCopy
+	doubtsPlan := y.doubts[iam.SyncDoubtsRestriction] != nil || y.doubts[iam.SyncDoubtsUnreadable] != nil
+	if doubtsPlan && fresh.Name() == y.source.Name() && reflect.DeepEqual(fresh.mapping, y.source.mapping) {
+		return nil
+	}
+	fresh.named(y.o.Name)
+	send := *y.send
+	send.source = fresh
+	if fresh.vanished, err = send.doubtReopened(ctx); err != nil {
+		return err
+	}
+	y.source, y.send.source, y.read.source = fresh, fresh, fresh
+	y.setDoubt(iam.SyncDoubtsRestriction, fresh.Doubt())
+	y.setDoubt(iam.SyncDoubtsUnreadable, nil)
+	return nil
+}
+
+// doubtReopened is doubtVanished for a sync that nobody has restarted. It must not undo an import with a stricter mapping.
+func (s *sender) doubtReopened(ctx context.Context) (doubt, err error) {
+	if doubt, err = s.doubtVanished(ctx); doubt != nil || err != nil || s.state.Restrictions == "" || s.source.hasWorkedFor(s.state) {
+		return doubt, err
+	}
+	report, err := s.rehearse(ctx)
+	switch {
+	case errors.As(err, new(unreadableError)):
+		return fmt.Errorf("a dry run could not tell who would gain access: %w", err), nil
+	case err == nil && report.widensAccess():
+		return errOtherMapping, nil
+	}
+	return nil, err
+}
+
+// isSameDatabase is false if the source does not answer, or if its keys may belong to other people now.
+func (s *Source) isSameDatabase(ctx context.Context) bool {
+	conn, err := dial(ctx, s.config)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
+	var identity string
+	return s.identity == "" || (conn.QueryRow(ctx, databaseIdentity).Scan(&identity) == nil && identity == s.identity)
+}
+
+// pollDuring keeps a sync at work while it renews its slot. That waits for the very transaction that may have filled the old one.
+func (y *syncer) pollDuring(ctx context.Context, do func(context.Context) error) error {
+	if !y.startedOver {
+		return do(ctx)
+	}
+	defer func() { y.seen = nil }()
+	return runBeside(ctx, do, func(ctx context.Context) error {
+		if err := wait.Sleep(ctx, y.o.Every); err != nil {
+			return err
+		}
+		return y.poll(ctx)
+	})
+}
