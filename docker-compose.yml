@@ -9,6 +9,7 @@
 # that has lost its volume as well gets the data from the other two.
 #
 #   docker compose -f docker-compose.yml -f deploy/compose/apply.yml up --detach      with clients and roles from ./apply/cluster.yaml
+#   docker compose -f docker-compose.yml -f deploy/compose/fastapi.yml up --detach    on port 8000, with the FastAPI service's .env
 #   docker compose --profile postgres up --detach           with a PostgreSQL for import and export; put its password in postgres.secret
 #   docker compose --profile monitoring up --detach         with Prometheus on :9090 and Grafana on :3000
 name: keystone

@@ -115,6 +115,7 @@ expects.`,
 	f.StringVar(&s.data, "data", "", "data folder of this node (default: keystone-data next to the configuration file)")
 	f.StringVar(&s.config, "config", "", "configuration file to create (default: /etc/keystone/keystone.yaml or ./keystone.yaml)")
 	f.String("from-env", "", ".env file of the FastAPI service that Keystone replaces; the node gets its address, signing key and settings")
+	f.Bool("settings-only", false, "with --from-env: write only the old service's settings and secrets, readable by your group, for containers that get the rest from their environment")
 	f.StringVar(&join, "join", "", "nodes of the cluster to join, as host:port, comma-separated")
 	f.Bool("yes", false, "with --join: move the files of a former node aside without asking")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -134,6 +135,9 @@ expects.`,
 func (s *firstSteps) run(cmd *cobra.Command) error {
 	if err := s.chooseConfigFile(); err != nil {
 		return err
+	}
+	if only, _ := cmd.Flags().GetBool("settings-only"); only {
+		return s.writeOldSettings(cmd)
 	}
 	if s.changesConfiguredNode(cmd.Flags()) {
 		return s.changeConfiguredNode(cmd)

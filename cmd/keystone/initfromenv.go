@@ -64,7 +64,7 @@ func (s *firstSteps) listenAsOldService(cmd *cobra.Command) (err error) {
 	address := net.JoinHostPort(strings.Trim(values["HOST"], "[]"), values["PORT"])
 	delete(values, "HOST")
 	delete(values, "PORT")
-	if flags.Changed("tls") || flags.Changed("shared-address") {
+	if flags.Changed("tls") || flags.Changed("shared-address") || flags.Changed("settings-only") {
 		return nil
 	}
 	if !flags.Changed("http") {
@@ -76,6 +76,44 @@ func (s *firstSteps) listenAsOldService(cmd *cobra.Command) (err error) {
 			"and run keystone settings set KEYSTONE_TRUSTED_PROXIES=ADDRESS.")
 	}
 	return err
+}
+
+// convertedHeader marks a file that --settings-only may replace.
+const convertedHeader = "# Written by keystone init --settings-only, which replaces it at each run.\n"
+
+// writeOldSettings is --settings-only. Compose runs it before each start, as a user who can read the .env file. The nodes share
+// only that user's group.
+func (s *firstSteps) writeOldSettings(cmd *cobra.Command) error {
+	if !cmd.Flags().Changed("from-env") {
+		return errors.New("--settings-only needs --from-env")
+	}
+	earlier, err := os.ReadFile(s.config)
+	isOwn := strings.HasPrefix(string(earlier), convertedHeader)
+	if !isOwn && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s already exists: choose another file with --config; nothing was changed", s.config)
+	}
+	if err := s.readOldService(cmd); err != nil {
+		return err
+	}
+	files := [][2]string{{s.config, convertedHeader + s.yamlOfOldService()}}
+	for _, setting := range config.Settings {
+		if value := s.old.Values[setting.Env]; setting.Secret && value != "" {
+			files = append(files, [2]string{s.oldSecretFile(setting.Env), value + "\n"})
+		}
+	}
+	for _, file := range files {
+		if _, err := os.Lstat(file[0]); err == nil && !isOwn {
+			return fmt.Errorf("%s already exists: give --config a path in another folder; nothing was changed", file[0])
+		}
+	}
+	for _, file := range files {
+		_ = os.Remove(file[0]) // newFile fails if it is still there
+		if err := newFile(file[0], 0o640, file[1]); err != nil {
+			return fmt.Errorf("the old service's settings can't be saved: %w", err)
+		}
+	}
+	s.tellOldService(cmd.OutOrStdout())
+	return nil
 }
 
 func (s *firstSteps) oldSecretFile(variable string) string {

@@ -12,6 +12,7 @@ func TestOneVersionNumber(t *testing.T) {
 		"deploy/helm/keystone/Chart.yaml": "\nversion: " + version + "\nappVersion: \"" + version + "\"\n",
 		"deploy/kubernetes/keystone.yaml": `image: "keystone:` + version + `"`,
 		"docker-compose.yml":              "image: keystone:" + version + "\n",
+		"deploy/compose/fastapi.yml":      "image: keystone:" + version + "\n",
 		"sdk/java/pom.xml":                "\n  <version>" + version + "</version>\n",
 		"sdk/js/package.json":             `"version": "` + version + `"`,
 		"sdk/python/pyproject.toml":       "\nversion = \"" + version + "\"\n",

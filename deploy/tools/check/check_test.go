@@ -151,3 +151,19 @@ func TestComposeTellsNodesTheirPorts(t *testing.T) {
 		}
 	}
 }
+
+func TestComposeTakesOverFromFastAPI(t *testing.T) {
+	project, err := compose(t, read(t, "../../../docker-compose.yml"), read(t, "../../compose/fastapi.yml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"node-1", "node-2", "node-3"} {
+		service := project.Services[name]
+		if *service.Environment["KEYSTONE_REGISTRATION"] != "" || len(service.DependsOn) != 2 || len(service.Volumes) != 3 {
+			t.Errorf("%s: environment %v, waits for %v, volumes %v", name, service.Environment, service.DependsOn, service.Volumes)
+		}
+	}
+	if ports := project.Services["node-1"].Ports; len(ports) != 2 || ports[1].Published != "8000" || ports[1].HostIP != "127.0.0.1" {
+		t.Errorf("node-1 publishes %v", ports)
+	}
+}

@@ -1,0 +1,42 @@
+# Gives the nodes of docker-compose.yml the settings in the FastAPI service's ./.env, and its port 8000: see docs/move/fastapi.md.
+#
+#   docker compose -f docker-compose.yml -f deploy/compose/fastapi.yml up --detach --wait
+#
+# While the old service still has the port, set PUBLISH_PORT to another one. PUBLISH_ON=0.0.0.0 lets other machines in, without TLS.
+x-node: &node
+  depends_on: {settings: {condition: service_completed_successfully}}
+  environment:
+    KEYSTONE_CONFIG: /settings/keystone.yaml
+    KEYSTONE_PUBLIC_URL: ${KEYSTONE_PUBLIC_URL:-http://localhost:8000}
+    # Empty, so that the image's values don't override the file.
+    KEYSTONE_REGISTRATION: ""
+    LOG_FORMAT: ""
+  extra_hosts: ["host.docker.internal:host-gateway"]
+  volumes: ["settings:/settings:ro"]
+
+services:
+  # Converts .env at each start. As an env_file, it would lack the old service's defaults, and Compose would change a key with a $ in it.
+  settings:
+    image: keystone:0.8.0
+    pull_policy: never
+    depends_on: {secret: {condition: service_completed_successfully}}
+    command: [init, --from-env, /old.env, --settings-only, --config, /settings/keystone.yaml]
+    # Only root can read a private file of the host. The group is that of the nodes.
+    user: "0:65532"
+    cap_drop: [ALL]
+    cap_add: [DAC_OVERRIDE]
+    security_opt: ["no-new-privileges:true"]
+    read_only: true
+    network_mode: none
+    healthcheck: {disable: true}
+    volumes:
+      - {type: bind, source: ./.env, target: /old.env, read_only: true, bind: {create_host_path: false}}
+      - settings:/settings
+
+  node-1:
+    <<: *node
+    ports: ["${PUBLISH_ON:-127.0.0.1}:${PUBLISH_PORT:-8000}:8000"]
+  node-2: *node
+  node-3: *node
+
+volumes: {settings: {}}
