@@ -186,10 +186,15 @@ func (w *worker) logout(ctx context.Context, target Target, s session) {
 	}
 }
 
+// introspect asks half of the time with a batch, as the SDKs do.
 func (w *worker) introspect(ctx context.Context, target Target, token string) {
+	service := target.Client.WithCredentials(w.ClientID, w.Secret)
 	call := w.Recorder.Now()
-	answer, err := target.Client.WithCredentials(w.ClientID, w.Secret).Introspect(ctx, token)
-	if err == nil {
+	if w.rng.IntN(2) == 0 {
+		if answers, err := service.IntrospectBatch(ctx, []string{token}); err == nil {
+			w.Recorder.Asked(w.number, token, target.Name, call, answers[0].Active)
+		}
+	} else if answer, err := service.Introspect(ctx, token); err == nil {
 		w.Recorder.Asked(w.number, token, target.Name, call, answer.Active)
 	}
 }
