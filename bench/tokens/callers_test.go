@@ -28,7 +28,6 @@ func BenchmarkCallers(b *testing.B) {
 	}
 	warm := c.warmChecks(b, tokens)
 	compare := func(target float64, name, request string, load benchcluster.Load) {
-		load.Crowd.Send(b, 4*connections) // for the TLS handshakes
 		benchcluster.CompareCosts(b, costRow(target, name, request, "a plain introspection"), load, warm)
 	}
 	compare(3, "caller-cookie", "a cookie, as the generated nginx file sends it", cookies)
@@ -44,9 +43,7 @@ func BenchmarkCookiesBesideLastRelease(b *testing.B) {
 		c := startCompany(cluster)
 		url := c.addWebsite(b)
 		c.FillSome(people, 0, website)
-		load := c.proxied(b, url, "Cookie", c.FillCookies(people, website))
-		load.Crowd.Send(b, 4*connections)
-		return load
+		return c.proxied(b, url, "Cookie", c.FillCookies(people, website))
 	}
 	ours := visitors(benchcluster.Start(b, 1, behindProxy))
 	theirs := visitors(benchcluster.StartProgram(b, release.Last().Program(b), 1, behindProxy))

@@ -1,7 +1,12 @@
 package tokens_test
 
 import (
+	"crypto/tls"
+	"fmt"
+	"strings"
 	"testing"
+
+	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/internal/test/benchcluster"
 	"github.com/keystone-auth/keystone/internal/test/benchreport"
@@ -20,16 +25,31 @@ func checkAmong(people int) string {
 	return benchreport.Sprintf("an introspection among %d people", people)
 }
 
+func (c *company) cacheMisses(b *testing.B) int {
+	conn := &fasthttp.Client{TLSConfig: &tls.Config{RootCAs: c.Roots}}
+	defer conn.CloseIdleConnections()
+	_, metrics, err := conn.Get(nil, c.Nodes[0].URL+"/metrics")
+	benchcluster.Check(b, err)
+	_, value, _ := strings.Cut(string(metrics), "\nkeystone_view_misses_total ")
+	var misses float64
+	_, err = fmt.Sscan(value, &misses)
+	benchcluster.Check(b, err)
+	return int(misses)
+}
+
 // BenchmarkMillion needs about 6 GB of free memory.
 func BenchmarkMillion(b *testing.B) {
+	const quickSignatures = "JWT_ALGORITHM=EdDSA" // this shortens only the preparation, because a warm check verifies no signature
 	people := 10 * *crowd
-	c := startCompany(benchcluster.Start(b, 1, largeNode))
+	c := startCompany(benchcluster.Start(b, 1, largeNode, quickSignatures))
 	tokens := c.signTokens(b, people)
 	peak := c.WatchMemory()
 	many := c.warmChecks(b, tokens)
-	few := warmCrowd(b, benchcluster.Start(b, 1, largeNode), *crowd)
+	few := warmCrowd(b, benchcluster.Start(b, 1, largeNode, quickSignatures), *crowd)
 	row := costRow(1.5, "million-introspect", checkAmong(people), benchreport.Sprintf("one among %d", *crowd))
+	before := c.cacheMisses(b)
 	benchcluster.CompareCosts(b, row, many, few)
+	b.Logf("%d checks missed the cache during the comparison", c.cacheMisses(b)-before)
 	what := benchreport.Sprintf("Highest private memory of a node during the introspections of %d people", people)
 	benchreport.Run(b, benchreport.WithoutTarget("million-memory", what, "MB"), []float64{peak()}, "with 20 GiB for the node")
 }

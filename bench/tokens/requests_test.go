@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,9 +51,13 @@ func (c *company) requests(b *testing.B, people int, url, want string, write fun
 	return benchcluster.Load{Cluster: c.Cluster, Crowd: benchcluster.NewCrowd(people, senders)}
 }
 
+func (c *company) basicOfService() string {
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte(c.service.ClientID+":"+c.service.ClientSecret))
+}
+
 // checks introspects with HTTP Basic and a form, to which moreForm is appended.
 func (c *company) checks(b *testing.B, tokens []string, moreForm string) benchcluster.Load {
-	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte(c.service.ClientID+":"+c.service.ClientSecret))
+	basic := c.basicOfService()
 	return c.requests(b, len(tokens), c.Nodes[0].URL+"/oauth2/introspect", `"active":true`, func(r *fasthttp.Request, person int) {
 		r.Header.SetMethod(fasthttp.MethodPost)
 		r.Header.SetContentType("application/x-www-form-urlencoded")
@@ -62,11 +68,17 @@ func (c *company) checks(b *testing.B, tokens []string, moreForm string) benchcl
 	})
 }
 
-// warmChecks is checks of tokens that the node has seen once.
+// warmChecks is checks of tokens that the node has seen once. It sees them in batches, which is quicker.
 func (c *company) warmChecks(b *testing.B, tokens []string) benchcluster.Load {
-	load := c.checks(b, tokens, "")
-	load.Crowd.Send(b, len(tokens))
-	return load
+	batches := slices.Collect(slices.Chunk(tokens, api.MaxIntrospectBatch/4))
+	first := c.requests(b, len(batches), c.Nodes[0].URL+"/api/v1/auth/introspect-batch", `"active":true`, func(r *fasthttp.Request, batch int) {
+		r.Header.SetMethod(fasthttp.MethodPost)
+		r.Header.SetContentType("application/json")
+		r.Header.Set(fasthttp.HeaderAuthorization, c.basicOfService())
+		r.SetBodyString(`{"tokens":["` + strings.Join(batches[batch], `","`) + `"]}`)
+	})
+	first.Crowd.Send(b, len(batches))
+	return c.checks(b, tokens, "")
 }
 
 // sdkChecks gives each sender an Introspector of its own, so that each request has one token.

@@ -17,7 +17,10 @@ func BenchmarkRefreshWrites(b *testing.B) {
 	c := startCompany(benchcluster.Start(b, 3))
 	sessions := c.Fill(*crowd, c.shop.ClientID)
 	people := rand.Perm(*crowd)[:min(*crowd, perSecond*seconds)]
+	_, err := c.Nodes[0].Operator.TransferLeadership(b.Context(), "n1")
+	benchcluster.Check(b, err)
 	node := c.connect(b, 0)
+	follower := c.Nodes[1] // it sends next to nothing over the network
 	refreshEach := func() {
 		var refreshing sync.WaitGroup
 		due := time.Now()
@@ -33,11 +36,17 @@ func BenchmarkRefreshWrites(b *testing.B) {
 			})
 		}
 		refreshing.Wait()
+		if b.Failed() {
+			b.FailNow()
+		}
 		time.Sleep(6 * time.Second) // the writes reach the state files
 	}
 	refreshEach() // a session's first refresh makes its row larger, and gets an audit entry
-	pages := c.CountWrittenPages(b)
+	passedBefore, chargedBefore := follower.Written(b)
 	refreshEach()
+	passed, charged := follower.Written(b)
+	kilobytesEach := func(bytes float64) float64 { return bytes / 1000 / float64(len(people)) }
+	detail := benchreport.Sprintf("the kernel's write_bytes shows %.0f KB", kilobytesEach(charged-chargedBefore))
 	what := benchreport.Sprintf("Data that a node writes for each refresh, at %d per second among %d people", perSecond, *crowd)
-	benchreport.Run(b, benchreport.WithoutTarget("crowd-refresh-writes", what, "KB"), []float64{pages() * 4.096 / float64(len(people))}, "")
+	benchreport.Run(b, benchreport.WithoutTarget("crowd-refresh-writes", what, "KB"), []float64{kilobytesEach(passed - passedBefore)}, detail)
 }

@@ -1,6 +1,8 @@
 package benchcluster
 
 import (
+	"fmt"
+	"os"
 	"testing"
 
 	"github.com/keystone-auth/keystone/bench"
@@ -33,6 +35,7 @@ func CompareCosts(b *testing.B, row limits.Row, ours, baseline Load) {
 		defer ours.Cluster.Profile(b)()
 		var costs, baselineCosts []float64
 		measure := func(l Load, all *[]float64) func() float64 {
+			l.Crowd.Send(b, 4*len(l.Crowd.senders)) // for the TLS handshakes
 			return func() float64 {
 				cost := l.cost(b)
 				*all = append(*all, cost)
@@ -43,4 +46,15 @@ func CompareCosts(b *testing.B, row limits.Row, ours, baseline Load) {
 		detail := benchreport.Sprintf("%.0f µs (baseline: %.0f)", bench.SpreadOf(costs).Median, bench.SpreadOf(baselineCosts).Median)
 		benchreport.Record(b, row, ratios, detail)
 	})
+}
+
+// Written returns the bytes that a node has passed to write calls, for files and sockets, and those that the kernel has charged to it
+// for the disk. For one changed page, the kernel may charge a whole folio. It needs Linux: see proc_pid_io(5).
+func (n *Node) Written(b *testing.B) (passed, charged float64) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", n.process.PID()))
+	Check(b, err)
+	var other float64
+	_, err = fmt.Sscanf(string(text), "rchar: %f\nwchar: %f\nsyscr: %f\nsyscw: %f\nread_bytes: %f\nwrite_bytes: %f", &other, &passed, &other, &other, &other, &charged)
+	Check(b, err)
+	return passed, charged
 }
