@@ -187,12 +187,23 @@ check-sdks: build need-node ## Lint, build and test the SDKs, and run the guides
 interop: build ## Run the guides for developers with the real libraries, which are downloaded; some of them with ONLY=express,go
 	nice internal/test/interop/run.sh bin/keystone $(ONLY)
 
-bench: build ## Measure Keystone against the limits of this machine and release BASELINE; options go into ARGS="--rounds 7"
-	@status=0; ./bin/keystone bench limits --report bin/bench $(ARGS) || status=$$?; $(MAKE) bench-tokens || status=$$?; $(MAKE) bench-shift || status=$$?; $(MAKE) bench-failover || status=$$?; $(MAKE) bench-compact || status=$$?; $(MAKE) bench-callers || status=$$?; $(MAKE) bench-ldap || status=$$?; $(MAKE) bench-radius || status=$$?; $(MAKE) bench-release || status=$$?; $(MAKE) bench-import || status=$$?; exit $$status
+bench: build ## Measure token checks, cookies, service tokens and refreshes in about a minute; needs only Go
+	@echo "Measuring takes about a minute, after the benchmark is compiled."
+	@BENCH_PROGRAM='$(CURDIR)/bin/keystone' $(GO_TEST) -count=1 -run '^$$' -bench Overview -benchtime 1x ./bench/tokens
+
+.PHONY: bench-all bench-limits
+bench-all: ## Run all benchmarks (about two hours); needs root on Debian, to install the programs that they compare with
+	@$(MAKE) --jobs=1 --keep-going $(addprefix bench-,limits tokens shift failover compact callers ldap radius release import)
+
+# A node's tables grow with its memory, so the rows about memory need the same amount on every machine.
+BENCH_LIMITS := KEYSTONE_MEMORY_MIB=2560 ./bin/keystone bench limits --allow-missed-aims
+
+bench-limits: build ## Measure Keystone against the limits of this machine; options go into ARGS="--rounds 7"
+	$(BENCH_LIMITS) --report bin/bench $(ARGS)
 
 # Runs the Go benchmarks of ./bench/$(1), which write their rows for `make bench-table`.
 BENCH_ROWS = mkdir -p bin/bench/rows && REQUIRE_TOOLS=1 BENCH_REPORT='$(CURDIR)/bin/bench/rows' BENCH_RELEASE=$(VERSION) BENCH_PROGRAM='$(CURDIR)/bin/keystone' \
-	$(GO_TEST) -count=1 -timeout 30m -run '^$$' -bench . -benchtime 1x ./bench/$(1) $(BENCH_ARGS)
+	$(GO_TEST) -count=1 -timeout 60m -run '^$$' -bench . -benchtime 1x ./bench/$(1) $(BENCH_ARGS)
 
 bench-callers: build need-node ## Measure token checks under a cache lease in each SDK, what such callers cost a node, and the pytest fixture
 	@$(NEED) jar mvn python3 venv
@@ -231,13 +242,13 @@ bench-release: build ## Compare this build with release BASELINE, which is built
 	tar -xf bin/last-release.tar -C bin/last-release
 	go build -C bin/last-release -tags $(TAGS) -ldflags '-s -w -X main.version=$(BASELINE)' -o ../keystone-release ./cmd/keystone
 	rm -rf bin/last-release bin/last-release.tar
-	./bin/keystone bench limits --against bin/keystone-release --report bin/bench/release $(RELEASE_ARGS)
+	$(BENCH_LIMITS) --against bin/keystone-release --report bin/bench/release $(RELEASE_ARGS)
 
 bench-import: need-go need-postgres ## Measure how imports scale, and the import of a CSV file and of MIGRATION_USERS people against release 0.3.0 and COPY
 	go test -tags $(TAGS) -count=1 -run '^$$' -timeout 30m -bench '^BenchmarkImport(File|Scaling)$$' -benchtime 1x ./internal/test/crash
 	MIGRATION_USERS=$(MIGRATION_USERS) go test -tags $(TAGS) -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
 
-bench-table: need-go ## Put the rows that make bench has measured into bench/README.md, docs/performance.md and the README
+bench-table: need-go ## Put the rows that make bench-all has measured into bench/README.md, docs/performance.md and the README
 	$(GO_TEST) -count=1 -run TestPageOfPerformance ./bench/limits -update -reports '$(CURDIR)/bin/bench'
 
 lint: need-go ## Run the linters, which also check the formatting

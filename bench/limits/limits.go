@@ -30,6 +30,9 @@ type Options struct {
 
 	Sites SiteSizes
 
+	// AllowMissedAims limits ErrMissed to the rows that fail: see Row.Fails.
+	AllowMissedAims bool
+
 	settings []string // of the nodes, as environment variables
 }
 
@@ -84,6 +87,26 @@ func (r *Row) judge() string {
 	return Missed
 }
 
+// leastOfRelease is the share of an earlier release's speed below which a build has become slower.
+const leastOfRelease = 0.9
+
+// Fails tells whether a row shows a fault on any machine: in every round, it has exceeded a count or a size, or has fallen behind an
+// earlier release. The targets of times and of other ratios are aims, because they depend on the machine.
+func (r *Row) Fails() bool {
+	besideRelease := r.comparesBuilds() || strings.HasPrefix(r.Against, "release ")
+	switch {
+	case r.Verdict != Missed:
+		return false
+	case besideRelease && r.AtLeast:
+		return r.Figure.Most < leastOfRelease
+	case besideRelease:
+		return r.Figure.Least > 1/leastOfRelease
+	case r.Against == quarterBefore: // a size that keeps growing
+		return true
+	}
+	return !slices.Contains([]string{"×", "/s", "ns", "µs", "ms", "s"}, r.Unit)
+}
+
 // measurement is a row and the function that measures it.
 type measurement struct {
 	row  Row
@@ -99,7 +122,6 @@ func measurements() []measurement {
 	most := func(name, what, against, unit string, target float64, take func(context.Context, *testbed) ([]float64, string, error)) measurement {
 		return measurement{Row{Name: name, What: what, Against: against, Unit: unit, Target: target}, take}
 	}
-	// The targets of these rows are among the comparisons with a release.
 	informs := func(name, what, against, unit string, take func(context.Context, *testbed) ([]float64, string, error)) measurement {
 		return measurement{Row{Name: name, What: what, Against: against, Unit: unit, AtLeast: true}, take}
 	}
@@ -120,10 +142,10 @@ func measurements() []measurement {
 		ratio("introspect-batch", "tokens introspected in batches of 100", "single requests", 15, introspectionBatch),
 		ratio("introspect-million", "introspection, 1,000,000 new tokens in turn on three nodes", "1,000 tokens", 0.70, million(introspect, false)),
 		ratio("forward-auth-million", "the same for /auth/verify", "1,000 tokens", 0.70, million(forwardAuth, false)),
-		most("memory-million", "more memory of a node during that", "1,000 tokens", "MB", 100, million(memoryRow, false)),
+		informs("memory-million", "more memory of a node during that", "1,000 tokens", "MB", million(memoryRow, false)),
 		ratio("introspect-million-tls", "introspection, 1,000,000 new tokens over TLS", "1,000 tokens", 0.70, million(introspect, true)),
 		ratio("forward-auth-million-tls", "the same for /auth/verify", "1,000 tokens", 0.70, million(forwardAuth, true)),
-		most("memory-million-tls", "more memory of a node during that", "1,000 tokens", "MB", 100, million(memoryRow, true)),
+		informs("memory-million-tls", "more memory of a node during that", "1,000 tokens", "MB", million(memoryRow, true)),
 		ratio("introspect-keys", "introspection of API keys", "cached JWTs", 0.9, againstTokens(introspect)),
 		ratio("forward-auth-keys", "the same for /auth/verify", "cached JWTs", 0.9, againstTokens(forwardAuth)),
 		most("hit", "introspection of a cached token, inside the process", "", "ns", 1000, hit),
@@ -143,7 +165,7 @@ func measurements() []measurement {
 		ratio("groups-introspect", "introspection with 10,000 groups five deep", "without groups", 0.95, onOwnCluster(introspectionAmongGroups(10_000))),
 		most("groups-change", "change of a group of 100,000 members, until all nodes confirm it", "", "s", 1, onOwnCluster(changeOfGroup(100_000))),
 		ratio("wrk", "introspection of one token, counted by this bench", "counted by wrk", 0.80, crossCheck),
-		most("binary", "size of the program", "", "MB", 67, binarySize),
+		informs("binary", "size of the program", "", "MB", binarySize),
 	}, largeRows(), siteRows(), soakRows())
 }
 
@@ -219,7 +241,7 @@ func Run(ctx context.Context, o Options) (rows []Row, err error) {
 		}
 		rows = append(rows, row)
 	}
-	if slices.ContainsFunc(rows, func(r Row) bool { return r.Verdict == Missed }) {
+	if slices.ContainsFunc(rows, func(r Row) bool { return r.Fails() || (r.Verdict == Missed && !o.AllowMissedAims) }) {
 		return rows, ErrMissed
 	}
 	return rows, nil

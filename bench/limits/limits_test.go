@@ -22,6 +22,28 @@ func TestVerdicts(t *testing.T) {
 	f(0.81, 0.9, 1, false, Missed)
 }
 
+func TestWhichMissedTargetsFail(t *testing.T) {
+	for name, c := range map[string]struct {
+		row    Row
+		rounds []float64
+		fails  bool
+	}{
+		"another program":       {Row{Against: "OpenLDAP", Unit: "×", Target: 1, AtLeast: true}, []float64{0.1}, false},
+		"a time":                {Row{Unit: "ms", Target: 1}, []float64{2}, false},
+		"a count":               {Row{Unit: "requests"}, []float64{1}, true},
+		"a count that is met":   {Row{Target: 2}, []float64{2}, false},
+		"a leak":                {Row{Against: quarterBefore, Unit: "×", Target: 1.1}, []float64{1.2}, true},
+		"one good round":        {Row{Against: otherBuild, Unit: "×", Target: 0.95, AtLeast: true}, []float64{0.5, 0.5, 0.9}, false},
+		"slower in every round": {Row{Against: "release 1.0.0", Unit: "×", Target: 1, AtLeast: true}, []float64{0.8, 0.89}, true},
+		"a smaller gain":        {Row{Against: "release 1.0.0", Unit: "×", Target: 0.5}, []float64{0.7}, false},
+		"a higher cost":         {Row{Against: otherBuild, Unit: "×", Target: 1.1}, []float64{1.2}, true},
+	} {
+		if c.row.Record(c.rounds, ""); c.row.Fails() != c.fails {
+			t.Errorf("%s: Fails is %t", name, !c.fails)
+		}
+	}
+}
+
 // TestEveryRowHasANameOfItsOwn: --only finds rows by it.
 func TestEveryRowHasANameOfItsOwn(t *testing.T) {
 	seen := map[string]bool{}

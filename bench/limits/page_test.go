@@ -25,7 +25,7 @@ const (
 
 var (
 	update  = flag.Bool("update", false, "write the figures and the pages that show them")
-	reports = flag.String("reports", "", "with -update: the folder with the reports of make bench")
+	reports = flag.String("reports", "", "with -update: the folder with the reports of make bench-all")
 )
 
 func TestPageOfPerformance(t *testing.T) {
@@ -39,7 +39,7 @@ func TestPageOfPerformance(t *testing.T) {
 		}
 		writeFile(t, figuresFile, string(text)+"\n")
 	}
-	checkTables(t, reportPage, tableHead, tableLines(rows, false), tableLines(rows, true))
+	checkTables(t, reportPage, tableHead, tableLines(rows, false)+tableLines(rows, true))
 }
 
 // checkTables compares the lines of a page's tables that have this head. With -update, it writes them.
@@ -165,7 +165,7 @@ func withoutTable(text string) string {
 }
 
 var withMarkdown = strings.NewReplacer(
-	"/auth/verify", "`/auth/verify`", "generator wrk", "generator `wrk`", "keystone binary", "`keystone` binary", "soak test", "[soak test](#soak)",
+	"/auth/verify", "`/auth/verify`", "generator wrk", "generator `wrk`", "keystone binary", "`keystone` binary",
 )
 
 func tableLines(rows []Row, ofBuilds bool) string {

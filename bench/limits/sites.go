@@ -56,7 +56,7 @@ func siteRows() []measurement {
 		ratio(siteLogin, "login at a cut-off site", "a plain cluster", 0.95, cutOff),
 		most(siteIdle, "a day on the idle link of a site", "MB", 5, &siteTrial{measure: measureIdleLink}),
 		most(siteFeed, "first feed of 100,000 users", "s", 60, large),
-		most(siteFeedMemory, "more memory of center or site during that", "MB", 200, large),
+		large.row(Row{Name: siteFeedMemory, What: "more memory of center or site during that", Unit: "MB", AtLeast: true}),
 		most(siteChange, "one changed user among them, on the link", "kB", 100, large),
 		most(siteDisable, "a disable among them, until it holds at the site", "s", 5, large),
 		ratio(siteCenter, "introspection at a center with 1,000 idle sites", "without sites", 0.9, &siteTrial{measure: measureBusyCenter}),

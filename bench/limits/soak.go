@@ -43,10 +43,12 @@ type soak struct {
 	tooShort      bool    // the retention limits were not reached in the first half
 }
 
+const quarterBefore = "the quarter before"
+
 func soakRows() []measurement {
 	s := new(soak)
 	level := func(name, what string, target float64, of func(soakSample) float64) measurement {
-		return s.row(Row{Name: name, What: what, Against: "the quarter before", Unit: "×", Target: target}, s.growth(of))
+		return s.row(Row{Name: name, What: what, Against: quarterBefore, Unit: "×", Target: target}, s.growth(of))
 	}
 	return []measurement{
 		level("soak-memory", "memory in the last quarter of a mixed soak", 1.1, func(at soakSample) float64 { return at.memory }),

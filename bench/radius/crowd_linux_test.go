@@ -21,7 +21,7 @@ import (
 var crowd = flag.Int("crowd", 20_000, "people who sign in")
 
 func BenchmarkCrowdBesideFreeRADIUS(b *testing.B) {
-	c := benchcluster.Start(b, 1)
+	c := benchcluster.Start(b, 1, benchcluster.FixedMemory)
 	device := testradius.Device{T: b, Address: "127.0.0.1", Secret: c.CreateApplication(api.CreateClientRequest{
 		ClientID: "vpn", AllowedIPs: []string{"127.0.0.1/32"}, ClientOptions: api.ClientOptions{Protocol: api.To("radius")},
 	})}

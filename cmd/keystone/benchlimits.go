@@ -51,6 +51,7 @@ With --against, the command compares this build of Keystone with another build, 
 	f.StringVar(&o.Against, "against", "", "path of another keystone program to compare with")
 	f.DurationVar(&o.Soak, "soak", 20*time.Minute, "length of the soak test")
 	f.IntVar(&o.SoakRate, "soak-rate", 6000, "requests per second during the soak test")
+	f.BoolVar(&o.AllowMissedAims, "allow-missed-aims", false, "fail only for a wrong answer, an exceeded count or size, or less than 0.9 of the speed of --against")
 	cli.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.Rounds, err = cli.WholeNumber("rounds", rounds, 1, 100); err != nil {

@@ -68,6 +68,9 @@ func (c *Cluster) WatchMemory() (peak func() float64) {
 	}
 }
 
+// FixedMemory is the setting for clusters whose memory is measured, because a node's tables grow with the machine.
+const FixedMemory = "KEYSTONE_MEMORY_MIB=2560"
+
 // MemoryRow returns a row for the results of WatchMemory.
 func MemoryRow(name, during string) limits.Row {
 	return limits.Row{Name: name, What: "Highest private memory of a node during " + during, Unit: "MB", Target: 250}

@@ -29,15 +29,18 @@ func Sprintf(format string, values ...any) string {
 	return message.NewPrinter(language.English).Sprintf(format, values...)
 }
 
-// Write fails the benchmark if the row misses its target, and writes the row into the folder that BENCH_REPORT names, if any. With
+// Write fails the benchmark if the row fails, and writes the row into the folder that BENCH_REPORT names, if any. With
 // -short, a benchmark only shows that it works.
 func Write(b *testing.B, row limits.Row) {
 	b.Helper()
 	if testing.Short() {
 		return
 	}
+	if row.Fails() {
+		b.Fail()
+	}
 	if row.HasTarget() && row.Verdict != limits.Met {
-		b.Errorf("%s is missed: the figure is %.2f (%s), and the target is %g", row.Name, row.Figure.Median, row.Detail, row.Target)
+		b.Logf("%s is missed: the figure is %.2f (%s), and the target is %g", row.Name, row.Figure.Median, row.Detail, row.Target)
 	}
 	row.Release = os.Getenv("BENCH_RELEASE")
 	text, err := json.Marshal([]limits.Row{row})

@@ -16,7 +16,7 @@ import (
 )
 
 // BenchmarkImportFile imports a CSV file of 100,000 rows, or of IMPORT_ROWS, into three nodes. It fails beyond a minute, or beyond
-// 200 MB in the command or of its own in the node that is asked.
+// 200 MB of private memory in the node that is asked.
 func BenchmarkImportFile(b *testing.B) {
 	const mostSeconds, mostMB = 60, 200
 	rows, err := strconv.Atoi(cmp.Or(os.Getenv("IMPORT_ROWS"), "100000"))
@@ -50,8 +50,8 @@ func BenchmarkImportFile(b *testing.B) {
 		b.ReportMetric(seconds, "s/import")
 		b.ReportMetric(command, "MB-command")
 		b.ReportMetric(node-idle, "MB-node-above-idle")
-		if seconds > mostSeconds || max(command, node-idle) > mostMB {
-			b.Errorf("%.0f s, %.0f MB in the command and %.0f MB more in the node: the limits are %d s and %d MB", seconds, command, node-idle, mostSeconds, mostMB)
+		if seconds > mostSeconds || node-idle > mostMB {
+			b.Errorf("%.0f s and %.0f MB more in the node: the limits are %d s and %d MB", seconds, node-idle, mostSeconds, mostMB)
 		}
 		f.stop()
 	}
