@@ -11,6 +11,7 @@ type Bottleneck string
 // The bottlenecks that Size tells apart.
 const (
 	Hashing       Bottleneck = "password hashing"
+	Memory        Bottleneck = "memory"
 	Disk          Bottleneck = "disk"
 	Network       Bottleneck = "network"
 	Processors    Bottleneck = "processors"

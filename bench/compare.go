@@ -58,8 +58,8 @@ func Compare(a, b *Report) Comparison {
 		c.Rows = append(c.Rows, Compared{
 			Operation: name,
 			PerSecond: compareFigures(a.Over(name, throughput), b.Over(name, throughput), true),
-			P50:       compareFigures(a.latency(name, p50), b.latency(name, p50), false),
-			P99:       compareFigures(a.latency(name, p99), b.latency(name, p99), false),
+			P50:       compareFigures(a.LatencyOver(name, p50), b.LatencyOver(name, p50), false),
+			P99:       compareFigures(a.LatencyOver(name, p99), b.LatencyOver(name, p99), false),
 		})
 	}
 	for _, name := range inB {
@@ -94,8 +94,8 @@ func compareFigures(a, b Spread, moreIsFaster bool) Figure {
 	return f
 }
 
-// latency returns an operation's latency over the rounds that measured one. Over would count the other rounds as zero.
-func (r *Report) latency(operation string, figure func(Latency) int64) Spread {
+// LatencyOver returns an operation's latency over the rounds that measured one. Over would count the other rounds as zero.
+func (r *Report) LatencyOver(operation string, figure func(Latency) int64) Spread {
 	var figures []float64
 	for _, round := range r.Rounds {
 		for _, o := range round.Operations {
@@ -135,6 +135,7 @@ func differences(a, b *Report) (warnings []string) {
 		{"length of a round", length(a.Plan.Duration), length(b.Plan.Duration)},
 		{"number of tokens", count(a.Plan.Tokens), count(b.Plan.Tokens)},
 		{"number of users", count(a.Plan.Users), count(b.Plan.Users)},
+		{"number of active people", count(a.Plan.People), count(b.Plan.People)},
 		{"mix of tokens", mix(a.Plan.Mix), mix(b.Plan.Mix)},
 		{"number of nodes under load", count(len(a.Targets)), count(len(b.Targets))},
 		{"load generator's operating system or architecture", a.Machine.System, b.Machine.System},

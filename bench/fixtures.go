@@ -38,15 +38,24 @@ type fixtures struct {
 	made    []func(ctx context.Context) error
 
 	cluster     api.Cluster // zero if it is not known
+	population  *population // nil unless the plan has people
 	inAnalytics atomic.Bool // some users could not be marked as those of a load test
 }
 
-// removeAll removes what was made, the last thing first.
+// removeAll removes what was made, the last thing first. It goes on when ctx ends.
 func (s *fixtures) removeAll(ctx context.Context) error {
 	if len(s.made) > 0 {
 		s.options.Say("removing the benchmark's test data")
 	}
 	var errs []error
+	ctx = context.WithoutCancel(ctx)
+	if s.population != nil {
+		if err := s.deletePeople(ctx); err != nil {
+			errs = append(errs, err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
+	defer cancel()
 	for _, remove := range slices.Backward(s.made) {
 		if err := remove(ctx); err != nil {
 			errs = append(errs, err)
@@ -206,7 +215,7 @@ func Issue(ctx context.Context, site Target, count int) (stocked Target, remove 
 		})
 	}
 	if err != nil {
-		return site, nil, errors.Join(err, s.removeAll(context.WithoutCancel(ctx)))
+		return site, nil, errors.Join(err, s.removeAll(ctx))
 	}
 	site.Admin, site.ClientID, site.ClientSecret = nil, p.id, p.secret
 	return site, s.removeAll, nil
@@ -281,11 +290,12 @@ func (s *fixtures) people(ctx context.Context, count int) (named []person, _ err
 // loadTestUsersSince is the command version that can keep users out of the analytics.
 const loadTestUsersSince = 6
 
-// createUser keeps the user out of the analytics, if the cluster can do that and the administrator may ask for it.
+// createUser keeps the user out of the analytics, if the cluster can do that and the administrator may ask for it. The user has no
+// email address, so nothing can send mail.
 func (s *fixtures) createUser(ctx context.Context, p person) error {
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()
-	r := api.CreateUserRequest{Username: p.username, Email: p.username + "@bench.invalid", Password: p.password, LoadTest: true}
+	r := api.CreateUserRequest{Username: p.username, Password: p.password, LoadTest: true}
 	if s.cluster.Commands >= loadTestUsersSince && !s.inAnalytics.Load() {
 		if _, err := s.site.Admin.CreateUser(ctx, r); client.CodeOf(err) != "forbidden" {
 			return err

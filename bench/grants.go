@@ -147,6 +147,9 @@ func (s *fixtures) chains(ctx context.Context) ([]chain, error) {
 }
 
 func prepareRefresh(ctx context.Context, s *fixtures) (*load, error) {
+	if s.population != nil && len(s.population.signedIn) >= s.plan.Connections { // with fewer, connections would wait for a person
+		return s.refreshesOfPeople(), nil
+	}
 	if each := len(s.site.Sessions) / s.plan.Connections; each > 0 {
 		return &load{operations: []string{"refresh"}, step: func(w *worker) {
 			token := &s.site.Sessions[w.number*each+w.random.IntN(each)]

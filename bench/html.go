@@ -94,8 +94,9 @@ func (r *Report) facts() (facts []fact) {
 	}
 	p, m := r.Plan, r.Machine
 	add("Mix of tokens", len(p.Mix) > 0, p.Mix.String())
-	add("Distinct tokens", p.Tokens > 0, count(p.Tokens))
-	add("Users", p.Users > 0, count(p.Users))
+	add("Distinct tokens", p.Tokens > 0 && p.People == 0, count(p.Tokens))
+	add("Active people", p.People > 0, count(p.People))
+	add("Users", p.Users > 0 && p.People == 0, count(p.Users))
 	add("Seed", p.Seed > 0, strconv.FormatUint(p.Seed, 10))
 	var parts []string
 	for _, part := range []struct {
@@ -126,11 +127,7 @@ func (r *Report) row(name string) operationRow {
 		func(l Latency) int64 { return l.P50 }, func(l Latency) int64 { return l.P90 }, func(l Latency) int64 { return l.P99 },
 		func(l Latency) int64 { return l.P999 }, func(l Latency) int64 { return l.Max },
 	} {
-		c := cell{Median: "–"}
-		if s := r.latency(name, figure); s.Most > 0 {
-			c = cellOf(s, Microseconds)
-		}
-		row.Figures = append(row.Figures, c)
+		row.Figures = append(row.Figures, cellOf(r.LatencyOver(name, figure), FormatLatency))
 	}
 	var errors, unsent, wrong uint64
 	for _, round := range r.Rounds {
@@ -301,6 +298,14 @@ func Microseconds(us float64) string {
 	default:
 		return number(rounded/second) + " s"
 	}
+}
+
+// FormatLatency is Microseconds for a measured latency. It writes a dash for 0, which means that no request was answered.
+func FormatLatency(us float64) string {
+	if us == 0 {
+		return "–"
+	}
+	return Microseconds(us)
 }
 
 // perSecond formats a rate, without decimals from 100 up.

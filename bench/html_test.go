@@ -53,7 +53,7 @@ func html(t *testing.T, r *bench.Report) string {
 func TestThePageShowsTheReport(t *testing.T) {
 	got := html(t, sample())
 	for _, want := range []string{
-		"<h1>introspect</h1>", "4 March 2026, 05:06:07 UTC", "https://b.example:8443", "The nodes ran in containers.",
+		"<h1>Load test of token checks</h1>", "4 March 2026, 05:06:07 UTC", "https://b.example:8443", "The nodes ran in containers.",
 		"Closed loop: 64 connections", "The warm-up lasted 5 s. The test measured 2 rounds, with 30 s per round", "valid=90,revoked=10", "16.0 GiB", "also runs a node under test",
 		"<td>950<small>900 – 1,000</small></td>", "<td>225 µs<small>200 µs – 250 µs</small></td>", "<td>225 ms<small>200 ms – 250 ms</small></td>",
 		"<td>2.02 s<small>1.8 s – 2.25 s</small></td>", "<dd>25 %</dd>", "<dd>55 % <small>(50 % – 60 %)</small></dd>",

@@ -146,15 +146,13 @@ func (s *fixtures) asked(ctx context.Context) (*asked, error) {
 	if err != nil {
 		return nil, err
 	}
-	tokens := s.site.Tokens
-	if tokens == nil {
-		if tokens, err = s.tokens(ctx, p, s.plan.Tokens); err != nil {
-			return nil, err
-		}
+	tokens, own, err := s.validTokens(ctx, p)
+	if err != nil {
+		return nil, err
 	}
 	authorization := p.basic()
 	if s.plan.Bearer {
-		authorization = "Bearer " + tokens[0]
+		authorization = "Bearer " + own[0]
 	}
 	a := &asked{by: p, valid: s.aboutAll(authorization, tokens), garbage: s.aboutAll(authorization, garbage(tokens))}
 	if s.paths.revoke != "" {
@@ -177,6 +175,23 @@ func (s *fixtures) asked(ctx context.Context) (*asked, error) {
 	}
 	a.expired = s.aboutAll(authorization, expired)
 	return a, nil
+}
+
+// validTokens returns the tokens to introspect, and tokens of the client itself. Without people, they are the same.
+func (s *fixtures) validTokens(ctx context.Context, p program) (valid, own []string, err error) {
+	if s.population != nil {
+		for _, active := range s.population.signedIn {
+			valid = append(valid, *active.access.Load())
+		}
+		if s.plan.Bearer {
+			own, err = s.tokens(ctx, p, 1)
+		}
+		return valid, own, err
+	}
+	if own = s.site.Tokens; own == nil {
+		own, err = s.tokens(ctx, p, s.plan.Tokens)
+	}
+	return own, own, err
 }
 
 // shortLived issues the tokens for MixExpired, and returns the time by which they will have expired.

@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// markup builds HTML. It avoids html/template, which forces the linker to keep every method of every type and would make the keystone
-// binary a quarter larger.
+// markup builds HTML.
 type markup struct{ strings.Builder }
 
 // put writes format as raw HTML, replacing each %s with an escaped text.
@@ -29,10 +28,6 @@ func (m *markup) optional(format, text string) {
 // write makes the whole page.
 func (p *page) write() string {
 	m := new(markup)
-	title := "keystone bench"
-	if p.Scenario != "" {
-		title += ": " + p.Scenario
-	}
 	m.put(`<!doctype html>
 <html lang="en">
 <head>
@@ -43,7 +38,7 @@ func (p *page) write() string {
 <link rel="icon" href="data:,">
 <title>%s</title>
 <style>
-`, title)
+`, p.title())
 	m.WriteString(reportStyle)
 	m.put("</style>\n</head>\n<body>\n")
 	p.writeHeader(m)
@@ -63,12 +58,19 @@ func (p *page) write() string {
 	return m.String()
 }
 
-func (p *page) writeHeader(m *markup) {
-	heading := p.Scenario
-	if heading == "" {
-		heading = "Report"
+func (p *page) title() string {
+	if p.Sizing != nil {
+		return "Can this Keystone cluster handle your load?"
 	}
-	m.put("<header>\n<h1>%s</h1>\n<p class=\"soft\">keystone bench", heading)
+	if s, err := find(p.Scenario); err == nil {
+		return "Load test of " + s.subject
+	}
+	return "Load test"
+}
+
+func (p *page) writeHeader(m *markup) {
+	m.put("<header>\n<h1>%s</h1>\n<p class=\"soft\">keystone bench", p.title())
+	m.optional(" %s", p.Scenario)
 	m.optional(" · %s", p.When)
 	m.put("</p>\n</header>\n")
 }

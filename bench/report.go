@@ -30,6 +30,7 @@ type Report struct {
 	// Unusable says why the figures don't show the server's speed. It is empty if they do.
 	Unusable string  `json:"unusable,omitempty"`
 	Sizing   *Sizing `json:"sizing,omitempty"` // only from Size
+	People   *People `json:"people,omitempty"` // only if the plan has people
 }
 
 // Plan is how a scenario is run.
@@ -52,6 +53,8 @@ type Plan struct {
 	RampUp bool `json:"ramp_up,omitempty"`
 	// FitConnections lets the ramp of a closed loop stop below Connections, if the server is fully busy with fewer.
 	FitConnections bool `json:"fit_connections,omitempty"`
+	// People, if set, is the number of active people whose tokens are checked instead of a service's. Tokens limits a sample of them.
+	People int `json:"people,omitempty"`
 }
 
 // Machine is where the bench itself ran.

@@ -114,7 +114,11 @@ func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Re
 		if len(s.cluster.Nodes) == 0 {
 			return errors.New("can't read the cluster's status, which needs administrator access")
 		}
-		streams, err := s.streams(ctx, d)
+		var streams []stream
+		err := s.joinPeople(ctx, r, &d)
+		if err == nil {
+			streams, err = s.streams(ctx, d)
+		}
 		if errors.Is(err, errHashingTooSlow) {
 			r.concludeWithoutSteps(d, s.cluster)
 			return nil

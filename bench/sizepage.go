@@ -11,7 +11,7 @@ func (z *Sizing) Table() (header []string, rows [][]string) {
 	for _, s := range z.ByLoad() {
 		row, lost, result := []string{percent(s.Factor)}, uint64(0), "ok"
 		for _, o := range s.Operations {
-			row, lost = append(row, perSecond(o.PerSecond), Microseconds(float64(o.Latency.P99))), lost+o.lost()
+			row, lost = append(row, perSecond(o.PerSecond), FormatLatency(float64(o.Latency.P99))), lost+o.lost()
 		}
 		if !s.held() {
 			result = "failed"

@@ -96,6 +96,9 @@ func (st stream) connect(ctx context.Context) {
 
 // prepareChecks introspects valid tokens. Unlike prepareIntrospect it revokes none, because the Demand has no such writes.
 func prepareChecks(ctx context.Context, s *fixtures) (*load, error) {
+	if s.population != nil {
+		return s.checksOfPeople(), nil
+	}
 	p, err := s.program(ctx, tokenSeconds)
 	if err != nil {
 		return nil, err

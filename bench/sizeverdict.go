@@ -20,7 +20,7 @@ type Sizing struct {
 	Demand   Demand     `json:"demand"`
 	Verdict  string     `json:"verdict"`
 	Capacity float64    `json:"capacity"`        // the highest load that held
-	Limit    Bottleneck `json:"limit,omitempty"` // empty if every step held
+	Limit    Bottleneck `json:"limit,omitempty"` // empty if the test found none
 	Advice   string     `json:"advice,omitempty"`
 	// SurvivesNodeDown says that a majority of the voting nodes remains if one more fails.
 	SurvivesNodeDown bool    `json:"survives_node_down"`
@@ -28,11 +28,13 @@ type Sizing struct {
 	Steps            []Step  `json:"steps"`              // in the order in which they ran
 
 	Crowd *Crowd `json:"crowd,omitempty"` // nil if no step could run
+	// People is the same as in the report.
+	People *People `json:"people,omitempty"`
 }
 
 // conclude adds the verdict. Each step becomes a round of the report, so that its errors and wrong answers are listed.
 func (r *Report) conclude(d Demand, steps []Step, cluster api.Cluster) {
-	z := &Sizing{Demand: d, Steps: steps, Verdict: Enough}
+	z := &Sizing{Demand: d, Steps: steps, Verdict: Enough, People: r.People}
 	capacity, limit := findLimit(steps)
 	z.Capacity = capacity
 	var ownCPU float64
@@ -49,6 +51,7 @@ func (r *Report) conclude(d Demand, steps []Step, cluster api.Cluster) {
 			z.Verdict = Unknown
 		}
 	}
+	z.judgeMemory(limit)
 	alive, survives := countNodes(cluster)
 	if z.SurvivesNodeDown = survives; survives {
 		z.CapacityNodeDown = z.Capacity * float64(alive-1) / float64(alive)
@@ -63,11 +66,29 @@ func (r *Report) conclude(d Demand, steps []Step, cluster api.Cluster) {
 	if alive < len(cluster.Nodes) {
 		r.Notes = append(r.Notes, fmt.Sprintf(noteNodesDown, alive, len(cluster.Nodes)))
 	}
-	if d.Checks > 0 {
+	if d.Checks > 0 && r.Plan.People == 0 {
 		r.Notes = append(r.Notes, noteServiceChecks)
 	}
 	if r.Machine.Local {
 		r.Notes = append(r.Notes, fmt.Sprintf(noteSizedOnNode, wholePercent(ownCPU)))
+	}
+}
+
+// judgeMemory makes the token cache part of the verdict. Steps that held say little about it, because a sample fits into any cache.
+// If the load failed for a reason that more memory would not help, the verdict keeps that reason.
+func (z *Sizing) judgeMemory(limit *Step) {
+	if z.People == nil || z.People.Cache == nil {
+		return
+	}
+	cache := z.People.Cache
+	brokeOff := z.Limit == NodeFailure || z.Limit == Refusals
+	slowChecks := limit != nil && limit.missed(opIntrospect) && !brokeOff
+	tooSmall := cache.Verdict == NotEnough && (z.Verdict == Enough || slowChecks)
+	unproven := cache.Verdict == Unknown && z.People.isSample() && z.Verdict == Enough
+	if tooSmall || unproven {
+		z.Verdict = cache.Verdict
+		z.Limit = Memory
+		z.Advice = cache.advice()
 	}
 }
 
@@ -107,6 +128,9 @@ func (z *Sizing) Headline() string {
 	if z.Verdict == Enough {
 		return Enough
 	}
+	if z.Limit == Memory && z.Verdict == NotEnough && z.People != nil && z.People.Cache.Calculated {
+		return "not enough: memory (calculated)"
+	}
 	return z.Verdict + ": " + string(z.Limit)
 }
 
@@ -118,6 +142,16 @@ func (z *Sizing) Findings() [][2]string {
 	}
 	findings := [][2]string{
 		{"Your load", z.Demand.describe(1)}, {"Room left", z.describeRoom()}, {"Limit", limit}, {"One node down", z.describeNodeDown()},
+	}
+	if z.People != nil {
+		findings = append(findings, [2]string{"People", z.People.describe()})
+	}
+	if z.People != nil && z.People.Cache != nil {
+		memory := z.People.describeCache()
+		if advice := z.People.Cache.advice(); advice != "" && z.Limit != Memory {
+			memory += " " + advice
+		}
+		findings = append(findings, [2]string{"Memory", memory})
 	}
 	if z.Crowd != nil {
 		findings = append(findings, [2]string{"Crowd", z.Crowd.describe()})
@@ -135,6 +169,10 @@ func (z *Sizing) describeRoom() string {
 		handled = fmt.Sprintf("Even the lowest load that was tried failed. The test stopped at %s of your load: %s.", percent(lowest), z.Demand.describe(lowest))
 	}
 	switch {
+	case z.Limit == Memory && z.Capacity >= 1 && z.People != nil && z.People.isSample():
+		return "unknown, because only a sample was measured. " + handled
+	case z.Limit == Memory:
+		return "none in the token cache. " + handled
 	case z.Capacity <= 1 && z.isLowerBound():
 		return "unknown. " + handled
 	case z.Capacity <= 1:
@@ -148,6 +186,9 @@ func (z *Sizing) describeRoom() string {
 func (z *Sizing) describeNodeDown() string {
 	if !z.SurvivesNodeDown {
 		return "the cluster would stop, because too few voting nodes would remain."
+	}
+	if z.Limit == Memory {
+		return z.Verdict + "."
 	}
 	// Losing a node costs processors, but does not slow writes. If writes were the limit, the spare processor capacity is unknown.
 	atLeast := z.isLowerBound() || z.Limit == Disk || z.Limit == Network || z.Verdict == Unknown

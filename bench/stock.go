@@ -32,7 +32,7 @@ func Stock(ctx context.Context, site Target, tokens, clients int) (stocked Targe
 		})
 	}
 	if err != nil {
-		return site, nil, errors.Join(err, s.removeAll(context.WithoutCancel(ctx)))
+		return site, nil, errors.Join(err, s.removeAll(ctx))
 	}
 	site.Admin, site.ClientID, site.ClientSecret = nil, programs[0].id, programs[0].secret
 	return site, s.removeAll, nil

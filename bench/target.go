@@ -37,8 +37,10 @@ type Target struct {
 	Turn *Turn
 	// Endpoints of a foreign server, whole URLs on one host. Empty: those of Keystone on the Nodes.
 	TokenURL, IntrospectURL, RevokeURL, VerifyURL string
-	// MetricsToken lets Size read the metrics of nodes that require it.
+	// MetricsToken lets the test read the metrics of nodes that require it.
 	MetricsToken string
+	// AdminUntil is when the token of Admin expires, if that is known.
+	AdminUntil time.Time
 }
 
 // NodeURL is the URL of a node's API. A node announces host:port, or a URL if it speaks TLS.
@@ -149,6 +151,8 @@ type Options struct {
 	// Kill kills a node. The failover scenario calls it once, a third of the way through the first round. If nil, the node must be killed
 	// externally.
 	Kill func() error
+	// Working is told how far the preparation or removal of the plan's people is.
+	Working func(Work)
 }
 
 // Run prepares a scenario, runs it as planned and removes what it made, even when ctx ends.
@@ -157,12 +161,21 @@ func Run(ctx context.Context, site Target, scenario string, plan Plan, o Options
 	if err != nil {
 		return nil, err
 	}
-	return withFixtures(ctx, site, sc.Name, plan, o, func(s *fixtures, r *Report) error {
+	if plan.People > 0 && sc.Name != opIntrospect {
+		return nil, errors.New("only the scenario introspect can use active people")
+	}
+	return withFixtures(ctx, site, sc.Name, plan, o, func(s *fixtures, r *Report) (err error) {
+		if plan.People > 0 {
+			if r.People, err = s.preparePeopleForChecks(ctx); err != nil {
+				return err
+			}
+			r.Notes = r.People.notes()
+		}
 		l, err := sc.prepare(ctx, s)
 		if err != nil {
 			return err
 		}
-		r.Notes = l.notes
+		r.Notes = append(r.Notes, l.notes...)
 		if err := run(ctx, s.nodes, r, l, s.options); err != nil {
 			return err
 		}
@@ -177,6 +190,9 @@ func withFixtures(ctx context.Context, site Target, scenario string, plan Plan, 
 	if err := plan.check(); err != nil {
 		return nil, err
 	}
+	if plan.People > 0 && (site.Admin == nil || site.foreign()) {
+		return nil, errors.New("--people creates test users, so it needs administrator access to a Keystone cluster")
+	}
 	nodes, paths, err := site.resolve()
 	if err != nil {
 		return nil, err
@@ -187,8 +203,6 @@ func withFixtures(ctx context.Context, site Target, scenario string, plan Plan, 
 		if err != nil && ctx.Err() != nil {
 			err = errInterrupted // in place of the error of whichever request was under way
 		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTimeout)
-		defer cancel()
 		err = errors.Join(err, s.removeAll(ctx))
 	}()
 	if site.Admin != nil {
@@ -228,6 +242,9 @@ func (o Options) withDefaults() Options {
 	if o.Progress == nil {
 		o.Progress = func(Moment) {}
 	}
+	if o.Working == nil {
+		o.Working = func(Work) {}
+	}
 	return o
 }
 
@@ -250,6 +267,8 @@ func (p *Plan) check() error {
 		return errors.New("--tokens must be a number up to 5000000")
 	case p.Users < 0 || p.Users > 100_000:
 		return errors.New("--users must be a number up to 100000")
+	case p.People < 0 || p.People > MaxPeople:
+		return fmt.Errorf("--people must be a number up to %d", MaxPeople)
 	}
 	return nil
 }

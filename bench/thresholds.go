@@ -109,7 +109,7 @@ func (r *Report) CheckP99(limit time.Duration) error {
 		return errors.New("can't check --max-p99, because " + r.Unusable)
 	}
 	for _, name := range r.Names() {
-		if p99 := r.latency(name, func(l Latency) int64 { return l.P99 }).Median; p99 > float64(limit.Microseconds()) {
+		if p99 := r.LatencyOver(name, func(l Latency) int64 { return l.P99 }).Median; p99 > float64(limit.Microseconds()) {
 			return fmt.Errorf("the p99 latency of %s was %s, which is more than --max-p99 allows", name, Microseconds(p99))
 		}
 	}

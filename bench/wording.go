@@ -47,8 +47,18 @@ const (
 	noteInAnalytics      = "The analytics count this run's sign-ins. To keep them out, you need the scope admin:cluster, and the upgrade to Keystone 0.5.0 must be finished."
 	noteFewTargets       = "The cluster has %d running nodes, but the load went to only %d. Unless you named a load balancer, list all nodes in --url."
 	noteNodesDown        = "The test ran on only %d of the cluster's %d nodes. To see why, run: keystone cluster status"
-	noteServiceChecks    = "The token checks used a service's tokens. People's tokens can cost more, above all at their first check and after a change to groups or roles."
+	noteServiceChecks    = "The token checks used a service's tokens. People's tokens cost more time and memory. To test those, add --people."
+	noteRefreshes        = "Your load includes %s refreshes per second for the active people: one each per lifetime of an access token."
 	noteSizedOnNode      = "The load generator shared a machine with a node, and used up to %s of its processors."
+)
+
+// Texts of a test with people.
+const (
+	noticeOfPeople = "The test creates a user for each person that it signs in. They get no mail, and are deleted afterward, also after Ctrl-C.\n" +
+		"Their audit entries stay, and so does a revocation for each, for a day. Webhooks, sites and backups can see the users.\n" +
+		"For more than a few thousand people, use a trial cluster."
+	adviceNoCacheSize = "The size of a node's token cache could not be read. If the metrics need a token, set KEYSTONE_METRICS_TOKEN. " +
+		"In --url, list the nodes and not a proxy. They need Keystone 0.8.0 or later."
 )
 
 // Warnings of a comparison.

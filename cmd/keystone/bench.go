@@ -7,7 +7,9 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -30,7 +32,7 @@ type benchOptions struct {
 	site bench.Target
 
 	connections, rounds, tokens, users, rate, mix, auth, kill string
-	secretFile, report                                        string
+	secretFile, report, people                                string
 	json                                                      bool
 
 	maxErrors  string
@@ -101,6 +103,11 @@ func (o *benchOptions) sharedFlags(cmd *cobra.Command) {
 	f.StringVar(&o.users, "users", "16", "number of users to create")
 }
 
+func (o *benchOptions) peopleFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&o.people, "people", "", "number of active people, whose tokens are checked instead of a service's. "+
+		"If signing them in would take over five minutes, the test uses a sample. Implies --exempt")
+}
+
 func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	o.sharedFlags(cmd)
 	f := cmd.Flags()
@@ -123,6 +130,9 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.StringVar(&o.auth, "auth", "basic", "how introspection requests authenticate: \"basic\" or \"bearer\"")
 	if s.Name == "failover" {
 		f.StringVar(&o.kill, "kill", "", "process ID of a local node to kill during the first round (default: you kill a node yourself)")
+	}
+	if s.Name == "introspect" {
+		o.peopleFlag(cmd)
 	}
 	if s.Foreign {
 		f.StringVar(&o.site.TokenURL, "token-url", "", "token endpoint to use when you test another OAuth 2 server")
@@ -151,6 +161,13 @@ func (o *benchOptions) readShared(cmd *cobra.Command) (err error) {
 			return err
 		}
 	}
+	if cmd.Flags().Changed("people") {
+		if o.plan.People, err = cli.WholeNumber("people", o.people, 1, bench.MaxPeople); err != nil {
+			return err
+		}
+		o.plan.Exempt = o.plan.Exempt || !cmd.Flags().Changed("exempt")
+	}
+	o.site.MetricsToken = os.Getenv("KEYSTONE_METRICS_TOKEN")
 	if cmd.Flags().Changed("max-p99") && o.maxP99 <= 0 {
 		return cli.BadValue("max-p99", "must be a duration above 0, such as 20ms")
 	}
@@ -228,7 +245,7 @@ func (o *benchOptions) measure(cmd *cobra.Command, run func(context.Context, ben
 		}
 	}
 	live := newLiveLine(cmd.ErrOrStderr())
-	options := bench.Options{Version: programVersion(), Say: live.say, Progress: live.progress}
+	options := bench.Options{Version: programVersion(), Say: live.say, Progress: live.progress, Working: live.working}
 	if o.kill != "" {
 		kill, err := killer(o.kill, live)
 		if err != nil {
@@ -241,10 +258,15 @@ func (o *benchOptions) measure(cmd *cobra.Command, run func(context.Context, ben
 	if report == nil {
 		return nil, err
 	}
-	if o.report != "" {
-		err = errors.Join(err, report.Save(o.report))
+	err = errors.Join(err, printReport(cmd.OutOrStdout(), report, o.json))
+	if o.report == "" {
+		return report, err
 	}
-	return report, errors.Join(err, printReport(cmd.OutOrStdout(), report, o.json))
+	if unsaved := report.Save(o.report); unsaved != nil {
+		return report, errors.Join(err, unsaved)
+	}
+	live.say("The report is in " + filepath.Join(o.report, "report.html"))
+	return report, err
 }
 
 // killer ends a process without a warning, as a power failure would.
@@ -292,7 +314,9 @@ func (o *benchOptions) findCluster(ctx context.Context, cmd *cobra.Command) (clo
 func (o *benchOptions) admin(cmd *cobra.Command) (*client.Client, error) {
 	file, _ := cmd.Flags().GetString("token-file")
 	if len(o.site.Nodes) > 0 && !cmd.Flags().Changed("data") {
-		return operator.ClientWithToken(cmd, o.site.Nodes[0], file)
+		admin, until, err := operator.ClientWithExpiry(cmd, o.site.Nodes[0], file)
+		o.site.AdminUntil = until
+		return admin, err
 	}
 	folder, err := operator.DataFolder(cmd.Flags())
 	if err != nil {
@@ -329,8 +353,23 @@ func (l *liveLine) progress(m bench.Moment) {
 		where = fmt.Sprintf("round %d of %d", m.Round, m.Rounds)
 	}
 	fmt.Fprintf(cli.Unfiltered(l.out), "\r\033[K%s, %d s: %d answers, p50 %s, p99 %s, %d errors",
-		where, m.At+1, m.Requests, bench.Microseconds(float64(m.P50)), bench.Microseconds(float64(m.P99)), m.Errors)
+		where, m.At+1, m.Requests, bench.FormatLatency(float64(m.P50)), bench.FormatLatency(float64(m.P99)), m.Errors)
 	l.open = true
+}
+
+func (l *liveLine) working(w bench.Work) {
+	if !l.terminal {
+		return
+	}
+	fmt.Fprintf(cli.Unfiltered(l.out), "\r\033[K%s %s %d of %d, %s left", w.What, l.bar(int64(w.Done), int64(w.Total)), w.Done, w.Total, w.Left.Round(time.Second))
+	l.open = true
+}
+
+// bar leaves 60 columns for text, because a line that wraps can't be overwritten.
+func (l *liveLine) bar(done, total int64) string {
+	width := min(30, max(0, lineWidth(l.out)-60))
+	full := int(int64(width) * done / max(total, 1))
+	return strings.Repeat("█", full) + strings.Repeat("░", width-full)
 }
 
 func (l *liveLine) end() {

@@ -7,6 +7,8 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -51,18 +53,18 @@ func printOperations(out io.Writer, r *bench.Report) {
 	})
 	for _, name := range r.Names() {
 		rate := r.Over(name, func(o bench.Operation) float64 { return o.PerSecond })
-		us := func(figure func(bench.Operation) int64) string {
-			return bench.Microseconds(r.Over(name, func(o bench.Operation) float64 { return float64(figure(o)) }).Median)
+		us := func(figure func(bench.Latency) int64) string {
+			return bench.FormatLatency(r.LatencyOver(name, figure).Median)
 		}
 		t.AppendRow(table.Row{
 			name, fmt.Sprintf("%.0f", rate.Median), fmt.Sprintf("%.0f–%.0f", rate.Least, rate.Most),
-			us(func(o bench.Operation) int64 { return o.Latency.P50 }), us(func(o bench.Operation) int64 { return o.Latency.P90 }),
-			us(func(o bench.Operation) int64 { return o.Latency.P99 }), us(func(o bench.Operation) int64 { return o.Latency.P999 }),
-			us(func(o bench.Operation) int64 { return o.Latency.Max }),
+			us(func(l bench.Latency) int64 { return l.P50 }), us(func(l bench.Latency) int64 { return l.P90 }),
+			us(func(l bench.Latency) int64 { return l.P99 }), us(func(l bench.Latency) int64 { return l.P999 }),
+			us(func(l bench.Latency) int64 { return l.Max }),
 			total(r, name, func(o bench.Operation) uint64 { return o.Errors }),
 			total(r, name, func(o bench.Operation) uint64 { return o.Unsent }),
 			total(r, name, func(o bench.Operation) uint64 { return o.Wrong }),
-			us(func(o bench.Operation) int64 { return o.Gap }),
+			bench.Microseconds(r.Over(name, func(o bench.Operation) float64 { return float64(o.Gap) }).Median),
 		})
 	}
 	t.Render()
@@ -148,10 +150,11 @@ func errorKinds(out io.Writer, r *bench.Report) (lines []string) {
 }
 
 func benchCompareCommand() *cobra.Command {
-	return &cobra.Command{
+	var maxSlowdown string
+	cmd := &cobra.Command{
 		Use:     "compare A B",
 		Short:   "Compare two reports",
-		Example: "  keystone bench compare ./before ./after/report.json",
+		Example: "  keystone bench compare ./before ./after/report.json\n  keystone bench compare ./before ./after --max-slowdown 10%",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
 				return errors.New("keystone bench compare needs two reports. Give two folders that --report created, or their report.json files")
@@ -171,9 +174,24 @@ func benchCompareCommand() *cobra.Command {
 				return errors.New("can't compare reports of keystone bench size, because their steps have different loads. Compare their verdicts instead")
 			}
 			printComparison(cmd.OutOrStdout(), bench.Compare(a, b))
-			return nil
+			if !cmd.Flags().Changed("max-slowdown") {
+				return nil
+			}
+			return checkSlowdown(a, b, maxSlowdown)
 		},
 	}
+	cmd.Flags().StringVar(&maxSlowdown, "max-slowdown", "",
+		"exit with code 1 if B is slower than A by more than this percentage, such as 10%. A figure whose ranges overlap passes")
+	return cmd
+}
+
+func checkSlowdown(a, b *bench.Report, limit string) error {
+	number, hasSign := strings.CutSuffix(limit, "%") // without it, 0.1 could mean a tenth
+	percent, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+	if inRange := percent >= 0 && percent < 100; err != nil || !hasSign || !inRange {
+		return cli.BadValue("max-slowdown", "must be a percentage below 100, such as 10%%")
+	}
+	return bench.CheckSlowdown(a, b, percent/100)
 }
 
 func printComparison(out io.Writer, c bench.Comparison) {
@@ -187,7 +205,7 @@ func printComparison(out io.Writer, c bench.Comparison) {
 			name  string
 			of    bench.Figure
 			write func(float64) string
-		}{{cli.Wording(out, "a second", "per second"), r.PerSecond, rate}, {"p50", r.P50, bench.Microseconds}, {"p99", r.P99, bench.Microseconds}} {
+		}{{cli.Wording(out, "a second", "per second"), r.PerSecond, rate}, {"p50", r.P50, bench.FormatLatency}, {"p99", r.P99, bench.FormatLatency}} {
 			t.AppendRow(table.Row{
 				r.Operation, f.name, ranged(f.of.A, f.write), ranged(f.of.B, f.write), fmt.Sprintf("%.2f", f.of.Ratio), benchWording(out, f.of.Verdict),
 			})
@@ -200,5 +218,8 @@ func printComparison(out io.Writer, c bench.Comparison) {
 }
 
 func ranged(s bench.Spread, write func(float64) string) string {
+	if none := bench.FormatLatency(0); write(s.Most) == none {
+		return none
+	}
 	return fmt.Sprintf("%s (%s–%s)", write(s.Median), write(s.Least), write(s.Most))
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -23,18 +22,22 @@ func benchSizeCommand() *cobra.Command {
 		Long: `Sends your mix of requests, starting at an eighth of the given rates, and raises the load until the cluster can't keep up.
 It then says whether the cluster is enough, how much room is left, what limits it, and what to expect with one node down.
 
+With --people, the test checks people's tokens, adds their refreshes, and says whether the nodes have enough memory for them.
+Signing them in takes up to five more minutes.
+
 The test takes about two minutes, and slows down the requests of real users. The exit code is 0 only if the cluster is enough.
 If the nodes' metrics need a token, set KEYSTONE_METRICS_TOKEN.`,
-		Example: `  keystone bench size --logins 20 --checks 5000
+		Example: `  keystone bench size --people 50000 --logins 20 --checks 5000
   keystone bench size --logins 5 --refreshes 50 --service-tokens 10 --ldap-binds 200 --report ./report`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runBenchSize(cmd, o, *d) },
 	}
 	o.sharedFlags(cmd)
+	o.peopleFlag(cmd)
 	f := cmd.Flags()
 	f.Float64Var(&d.Logins, "logins", 0, "password sign-ins per second")
-	f.Float64Var(&d.Checks, "checks", 0, "token checks (introspections) per second. The test checks a service's tokens, not people's")
-	f.Float64Var(&d.Refreshes, "refreshes", 0, "token refreshes per second")
+	f.Float64Var(&d.Checks, "checks", 0, "token checks (introspections) per second. Without --people, the test checks a service's tokens")
+	f.Float64Var(&d.Refreshes, "refreshes", 0, "token refreshes per second, in addition to those of --people")
 	f.Float64Var(&d.ServiceTokens, "service-tokens", 0, "service tokens issued per second")
 	f.Float64Var(&d.LDAPBinds, "ldap-binds", 0, "LDAP binds with a device password per second. Count binds with an account password as --logins")
 	f.Float64Var(&d.UpTo, "up-to", 8, "highest multiple of your load to try")
@@ -52,7 +55,6 @@ func runBenchSize(cmd *cobra.Command, o *benchOptions, d bench.Demand) error {
 		return err
 	}
 	d.MaxErrors, d.MaxP99, d.MaxLoginP99 = o.errorLimit, cmp.Or(o.maxP99, 250*time.Millisecond), cmp.Or(d.MaxLoginP99, o.maxP99, 2*time.Second)
-	o.site.MetricsToken = os.Getenv("KEYSTONE_METRICS_TOKEN")
 	report, err := o.measure(cmd, func(ctx context.Context, options bench.Options) (*bench.Report, error) {
 		return bench.Size(ctx, o.site, d, o.plan, options)
 	})

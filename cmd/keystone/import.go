@@ -349,10 +349,8 @@ func (l *liveLine) importing(p importer.Progress) {
 	if !l.terminal {
 		return
 	}
-	width := min(30, max(0, lineWidth(l.out)-60)) // a line that wraps can't be overwritten
-	full := int(int64(width) * p.Done / max(p.Total, 1))
-	fmt.Fprintf(cli.Unfiltered(l.out), "\r\033[K%ss %s%s %d of %d, %.0f rows/s, %s left", p.Kind,
-		strings.Repeat("█", full), strings.Repeat("░", width-full), p.Done, p.Total, p.PerSecond, p.Left.Round(time.Second))
+	fmt.Fprintf(cli.Unfiltered(l.out), "\r\033[K%ss %s %d of %d, %.0f rows/s, %s left", p.Kind,
+		l.bar(p.Done, p.Total), p.Done, p.Total, p.PerSecond, p.Left.Round(time.Second))
 	l.open = true
 }
 

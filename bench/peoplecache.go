@@ -1,0 +1,198 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"math/rand/v2"
+)
+
+const (
+	// memoryPerPerson is how many bytes of KEYSTONE_MEMORY_MIB an active person needs. The token cache gets one of memoryParts.
+	memoryPerPerson = 17_000
+	memoryParts     = 10
+
+	// The advised memory has room for larger tokens, is a round number, and is enough for hashing passwords.
+	memoryMargin  = 1.25
+	memoryStepMiB = 128
+	leastMiB      = 512
+
+	// A full cache is too small if more than manyMisses of the repeatedChecks miss it.
+	repeatedChecks = 5000
+	manyMisses     = 0.05
+
+	metricCacheCapacity = "keystone_view_capacity_bytes"
+	metricCacheBytes    = "keystone_view_remembered_bytes"
+	metricCacheMisses   = "keystone_view_misses_total"
+)
+
+// People describes the active people of a test.
+type People struct {
+	Active   int       `json:"active"`
+	SignedIn int       `json:"signed_in"`       // fewer than Active in a sample
+	Cache    *CacheFit `json:"cache,omitempty"` // nil if the test checks no tokens
+}
+
+// CacheFit says whether the token cache of every node holds the active people. Memory is in terms of KEYSTONE_MEMORY_MIB.
+type CacheFit struct {
+	Verdict    string  `json:"verdict"`    // Enough, NotEnough or Unknown
+	Calculated bool    `json:"calculated"` // from the number of people, instead of measured
+	Misses     float64 `json:"misses"`     // the share of checks that read the store, on the worst node
+	MemoryMiB  int     `json:"memory_mib"` // of the smallest node; 0 if it is not known
+	AdvisedMiB int     `json:"advised_mib"`
+}
+
+func (p *People) isSample() bool { return p.SignedIn < p.Active }
+
+// preparePeopleForChecks also shows every token to every node, so that the load meets the caches of a cluster that has run for a while.
+func (s *fixtures) preparePeopleForChecks(ctx context.Context) (*People, error) {
+	if smallestMemoryMiB(s.scrapeNodes(ctx)) == 0 {
+		s.options.Say(adviceNoCacheSize) // now, and not only after minutes
+	}
+	people, err := s.preparePeople(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.options.Say("checking each person's token on each node")
+	if err := s.checkOnEachNode(ctx, people.SignedIn, func(i int) int { return i }); err != nil {
+		return nil, err
+	}
+	before := s.scrapeNodes(ctx)
+	people.Cache = calculateCacheFit(people.Active, smallestMemoryMiB(before))
+	if people.isSample() || people.Cache.Verdict == Unknown {
+		return people, nil
+	}
+	checks := min(repeatedChecks, people.SignedIn)
+	anybody := func(int) int { return rand.N(people.SignedIn) } //nolint:gosec // whose token is checked is no secret
+	if err := s.checkOnEachNode(ctx, checks, anybody); err != nil {
+		return nil, err
+	}
+	people.Cache.measure(before, s.scrapeNodes(ctx), checks)
+	return people, nil
+}
+
+// checkOnEachNode sends so many checks to every node. pick returns the number of the person for each.
+func (s *fixtures) checkOnEachNode(ctx context.Context, checks int, pick func(i int) int) error {
+	authorization := s.population.service.basic()
+	advance := trackWork("checking tokens", 0, checks*len(s.nodes), s.options.Working)
+	for _, n := range s.nodes {
+		one := &fixtures{nodes: []node{n}}
+		err := one.each(ctx, checks, hands, func(ctx context.Context, i int, c *conn) error {
+			defer advance()
+			ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+			defer cancel()
+			r := s.aboutPerson(authorization, s.population.signedIn[pick(i)])
+			status, body := c.doUntilAnswered(ctx, &r)
+			if result, kind := saysActive(status, body); status != 0 && result != answered {
+				return fmt.Errorf("the check failed: %s", DescribeKind(kind))
+			}
+			return ctx.Err()
+		})
+		if err != nil {
+			return fmt.Errorf("can't check the people's tokens on %s: %w", n.url, err)
+		}
+	}
+	return nil
+}
+
+// smallestMemoryMiB returns 0 unless every node reports the size of its cache.
+func smallestMemoryMiB(nodes []scrape) int {
+	least := math.Inf(1)
+	for _, n := range nodes {
+		least = min(least, n.values[metricCacheCapacity])
+	}
+	return int(math.Round(least * memoryParts / (1 << 20)))
+}
+
+func adviseMiB(needed float64) int {
+	return max(leastMiB, int(math.Ceil(needed*memoryMargin/memoryStepMiB))*memoryStepMiB)
+}
+
+func calculateCacheFit(people, memoryMiB int) *CacheFit {
+	needed := float64(people) * memoryPerPerson / (1 << 20)
+	c := &CacheFit{Verdict: Enough, Calculated: true, MemoryMiB: memoryMiB, AdvisedMiB: adviseMiB(needed)}
+	switch {
+	case memoryMiB == 0:
+		c.Verdict = Unknown
+	case float64(memoryMiB) < needed:
+		c.Verdict = NotEnough
+		c.Misses = 1 - float64(memoryMiB)/needed
+	}
+	return c
+}
+
+// measure replaces the calculation with what the nodes have counted during so many repeated checks each. The calculation stays if the
+// metrics come from changing processes, as behind a load balancer.
+func (c *CacheFit) measure(before, after []scrape, checks int) {
+	if usageBetween(before, after) == nil {
+		return
+	}
+	c.Verdict = Enough
+	c.Calculated = false
+	c.Misses = 0
+	for i, now := range after {
+		if now.values[metricCacheBytes] < now.values[metricCacheCapacity]/2 {
+			continue // nothing was evicted, so any misses are those of real users
+		}
+		missed := now.values[metricCacheMisses] - before[i].values[metricCacheMisses]
+		c.Misses = max(c.Misses, min(1, missed/float64(checks)))
+	}
+	if c.Misses > manyMisses {
+		c.Verdict = NotEnough
+		held := max(0.1, 1-c.Misses) // a smaller share is too imprecise to divide by
+		c.AdvisedMiB = max(c.AdvisedMiB, adviseMiB(float64(c.MemoryMiB)/held))
+	}
+}
+
+func (p *People) describe() string {
+	if p.isSample() {
+		return fmt.Sprintf("%s active, measured with a sample of %s.", count(p.Active), count(p.SignedIn))
+	}
+	return count(p.Active) + " active, all signed in."
+}
+
+func (p *People) describeCache() string {
+	c := p.Cache
+	if c.Verdict == Unknown {
+		return fmt.Sprintf("unknown. Each node should have %s MiB for %s (calculated).", count(c.AdvisedMiB), countPeople(p.Active))
+	}
+	how := "measured"
+	if c.Calculated {
+		how = "calculated"
+	}
+	result := "holds " + countPeople(p.Active)
+	if c.Verdict == NotEnough {
+		result = "misses " + wholePercent(max(0.01, c.Misses)) + " of the checks"
+	}
+	return fmt.Sprintf("%s (%s). With %s MiB, a node's token cache %s.", c.Verdict, how, count(c.MemoryMiB), result)
+}
+
+// advice is empty if the cache is large enough.
+func (c *CacheFit) advice() string {
+	switch c.Verdict {
+	case NotEnough:
+		return fmt.Sprintf("Each node needs %s MiB. Provide that much, and set KEYSTONE_MEMORY_MIB=%d.", count(c.AdvisedMiB), c.AdvisedMiB)
+	case Unknown:
+		return adviceNoCacheSize
+	}
+	return ""
+}
+
+// notes are for a report that has no verdict.
+func (p *People) notes() []string {
+	notes := []string{"People: " + p.describe(), "Memory: " + p.describeCache()}
+	if p.Cache.Verdict == NotEnough && p.isSample() {
+		notes = append(notes, "With all people, the checks would be slower than measured here.")
+	}
+	if advice := p.Cache.advice(); advice != "" {
+		notes = append(notes, advice)
+	}
+	return notes
+}
+
+func countPeople(n int) string {
+	if n == 1 {
+		return "1 person"
+	}
+	return count(n) + " people"
+}
