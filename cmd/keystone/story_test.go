@@ -48,6 +48,7 @@ type story struct {
 	public, operator     *client.Client
 	ahead                time.Duration // of the real time
 
+	emails chan string // that the mail server has received
 	people []*storyPerson
 	alarms []string // the codes of the findings on which somebody is expected to act
 }
@@ -64,18 +65,20 @@ func runStory(t *testing.T, first, next string) {
 	movedDatabase := testpostgres.Database(t)
 	commands := map[string]func(*testscript.TestScript, bool, []string){"capture": capture, "freeport": freeport, "sql": runSQL, "check": check}
 	for name, run := range map[string]func([]string){
-		"install":   s.installMachine,
-		"boot":      s.bootMachine,
-		"shutdown":  s.shutDownMachine,
-		"upgrade":   s.upgradeMachine,
-		"pass":      s.passTime,
-		"day":       s.nameDay,
-		"directory": s.runDirectory,
-		"as":        s.runAsStaff,
-		"await":     s.awaitOutput,
-		"person":    s.actAsPeople,
-		"alarm":     func(codes []string) { s.alarms = codes },
-		"rollcall":  s.callRoll,
+		"install":    s.installMachine,
+		"boot":       s.bootMachine,
+		"shutdown":   s.shutDownMachine,
+		"upgrade":    s.upgradeMachine,
+		"pass":       s.passTime,
+		"day":        s.nameDay,
+		"directory":  s.runDirectory,
+		"as":         s.runAsStaff,
+		"await":      s.awaitOutput,
+		"person":     s.actAsPeople,
+		"alarm":      func(codes []string) { s.alarms = codes },
+		"mailserver": s.startMailServer,
+		"partner":    s.startPartner,
+		"rollcall":   s.callRoll,
 	} {
 		commands[name] = func(ts *testscript.TestScript, negated bool, args []string) {
 			s.ts = ts

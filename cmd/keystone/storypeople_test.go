@@ -23,23 +23,28 @@ type storyPerson struct {
 	lastCode time.Time         // when the app showed the last code that was used
 	devices  map[string]string // device passwords, by application
 	lost     map[string]string // device passwords that must not work
+	email    string            // the last one that they read
 	session  api.TokenResponse // of the last roll call that they passed
 }
 
 // storyActs are the verbs of "person NAME,NAME VERB ARGUMENT...".
 var storyActs = map[string]func(s *story, p *storyPerson, args []string){
-	"belongs":          func(_ *story, p *storyPerson, _ []string) { p.belongs = true },
-	"is-out":           func(_ *story, p *storyPerson, _ []string) { p.belongs = false },
-	"knows":            func(_ *story, p *storyPerson, args []string) { p.password = args[0] },
-	"is-now":           func(_ *story, p *storyPerson, args []string) { p.name = args[0] },
-	"opens-link":       (*story).openPrintedLink,
-	"is-invited-by":    (*story).inviteNewcomer,
-	"changes-password": (*story).changeOwnPassword,
-	"repeats-password": (*story).repeatOldPassword,
-	"tries-in-vain":    (*story).tryInVain,
-	"adds-app":         (*story).addAuthenticatorApp,
-	"connects":         (*story).addDevicePasswords,
-	"loses-phone":      (*story).losePhone,
+	"belongs":            func(_ *story, p *storyPerson, _ []string) { p.belongs = true },
+	"is-out":             func(_ *story, p *storyPerson, _ []string) { p.belongs = false },
+	"knows":              func(_ *story, p *storyPerson, args []string) { p.password = args[0] },
+	"is-now":             func(_ *story, p *storyPerson, args []string) { p.name = args[0] },
+	"opens-link":         (*story).openPrintedLink,
+	"is-invited-by":      (*story).inviteNewcomer,
+	"changes-password":   (*story).changeOwnPassword,
+	"repeats-password":   (*story).repeatOldPassword,
+	"repeats-code":       (*story).repeatCodeAtVPN,
+	"requests-reset":     (*story).requestResetByMail,
+	"finds-link-dead":    (*story).findMailedLinkDead,
+	"comes-from-partner": (*story).signInThroughPartner,
+	"tries-in-vain":      (*story).tryInVain,
+	"adds-app":           (*story).addAuthenticatorApp,
+	"connects":           (*story).addDevicePasswords,
+	"loses-phone":        (*story).losePhone,
 }
 
 func (s *story) actAsPeople(args []string) {
@@ -64,13 +69,16 @@ func (s *story) personNamed(name string) *storyPerson {
 	return p
 }
 
-// openPrintedLink chooses a password with the link that the last command printed.
+// openPrintedLink chooses a password with the link that the last command printed. A second argument chooses the language.
 func (s *story) openPrintedLink(p *storyPerson, args []string) {
 	link := regexp.MustCompile(regexp.QuoteMeta(s.publicURL()) + `/[^\s"]*token=[^\s"]+`).FindString(s.ts.ReadFile("stdout") + s.ts.ReadFile("stderr"))
 	if link == "" {
 		s.Fatalf("the last command printed no link")
 	}
 	p.password = args[0]
+	if len(args) > 1 {
+		link += "&ui_locales=" + args[1]
+	}
 	testbrowser.New(s).Open(link).Submit(`id="setup-submit"`, "password", p.password)
 }
 
