@@ -37,7 +37,7 @@ func (c *company) cacheMisses(b *testing.B) int {
 	return int(misses)
 }
 
-// BenchmarkMillion needs about 6 GB of free memory.
+// BenchmarkMillion needs several gigabytes of free memory. Nearly all of its time goes into preparing.
 func BenchmarkMillion(b *testing.B) {
 	const quickSignatures = "JWT_ALGORITHM=EdDSA" // this shortens only the preparation, because a warm check verifies no signature
 	people := 10 * *crowd

@@ -15,6 +15,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/bench/fill"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/benchcluster"
 )
@@ -130,7 +131,7 @@ var proxiedHeaders = [][2]string{
 	{"X-Forwarded-Host", websiteHost},
 	{"X-Forwarded-Uri", "/pages/welcome"},
 	{"X-Forwarded-Method", "GET"},
-	{"User-Agent", benchcluster.BrowserAgent},
+	{"User-Agent", fill.BrowserAgent},
 	{"Accept", "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"},
 	{"Accept-Encoding", "gzip, deflate, br, zstd"},
 	{"Accept-Language", "en-US,en;q=0.9"},

@@ -71,7 +71,7 @@ func BenchmarkCrowdOnOneNode(b *testing.B) {
 }
 
 func BenchmarkCrowd(b *testing.B) {
-	c := startCompany(benchcluster.Start(b, 3, "KEYSTONE_MEMORY_MIB=2560")) // the tables of a node grow with its memory
+	c := startCompany(benchcluster.Start(b, 3, benchcluster.FixedMemory))
 	sessions := c.Fill(*crowd, c.shop.ClientID)
 	peak := c.WatchMemory()
 	tokens, rates := c.refreshAll(b, sessions)

@@ -1,9 +1,7 @@
 package benchcluster
 
 import (
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,11 +14,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// BrowserAgent is the User-Agent of the browsers that FillCookies signs in.
-const BrowserAgent = "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36"
-
-// credentialLifetime outlasts any benchmark.
-const credentialLifetime = 8 * time.Hour
+// tokenLifetime outlasts any benchmark.
+const tokenLifetime = 8 * time.Hour
 
 // whileStopped calls use with the first node's state, and starts all nodes with the result.
 func (c *Cluster) whileStopped(use func(*store.Store) error) {
@@ -70,74 +65,15 @@ func signFor(user iam.User, claims token.Claims, keys *token.KeySet) (string, er
 	claims.Username = user.Username
 	claims.ID = iam.NewID().String()
 	claims.SessionID = iam.NewID()
-	claims.ExpiresAt = now.Add(credentialLifetime).Unix()
+	claims.ExpiresAt = now.Add(tokenLifetime).Unix()
 	return keys.Sign(&claims, now)
 }
 
-// FillCookies restarts the nodes with a browser for each of the first people that Fill has added. Each is signed in to the client's
-// website, which must be at the root of an HTTPS host. It returns their Cookie headers.
+// FillCookies restarts the nodes with so many people signed in to a website, and returns their Cookie headers. See fill.Visitors.
 func (c *Cluster) FillCookies(people int, clientID string) (cookies []string) {
-	c.whileStopped(func(s *store.Store) error {
-		_, err := s.Update(func(tx *store.Tx) error {
-			for i := range people {
-				user, _ := tx.UserByUsername(fill.Username(i + 1))
-				cookies = append(cookies, addWebsiteSession(tx, addBrowser(tx, user.ID), clientID))
-			}
-			return nil
-		})
+	c.whileStopped(func(s *store.Store) (err error) {
+		cookies, err = fill.Visitors(s, people, clientID)
 		return err
 	})
 	return cookies
-}
-
-func addBrowser(tx *store.Tx, user iam.ID) iam.Browser {
-	now := iam.Now()
-	digest := secret.DigestOf(secret.NewBrowserSecret())
-	b := iam.Browser{
-		ID:          iam.NewID(),
-		UserID:      user,
-		Secret:      digest[:],
-		AMR:         []string{iam.MethodPassword},
-		ACR:         iam.ACRPassword,
-		OpenedBy:    []iam.Credential{{Kind: iam.CredentialPassword}},
-		AuthTime:    now,
-		CreatedAt:   now,
-		IdleSeconds: int64(credentialLifetime / time.Second),
-		EndsAt:      now.Add(credentialLifetime),
-		IP:          "192.0.2.1",
-		UserAgent:   BrowserAgent,
-		Index:       tx.Meta.Index,
-	}.Active(now)
-	tx.PutBrowser(b)
-	return b
-}
-
-func addWebsiteSession(tx *store.Tx, b iam.Browser, clientID string) (cookie string) {
-	id := iam.NewID()
-	refresh := token.NewRefreshToken(id)
-	random := secret.NewBrowserSecret()
-	digest := secret.DigestOf(random)
-	tx.PutSession(iam.Session{
-		ID:           id,
-		UserID:       b.UserID,
-		ClientID:     clientID,
-		Browser:      b.ID,
-		ProxyCookie:  digest[:],
-		Scope:        []string{iam.ScopeOpenID},
-		Family:       refresh.Family(),
-		Refresh:      refresh.Digest(),
-		TokenID:      iam.NewID().String(),
-		AMR:          b.AMR,
-		ACR:          b.ACR,
-		OpenedBy:     b.OpenedBy,
-		AuthTime:     b.AuthTime,
-		CreatedAt:    b.CreatedAt,
-		LastActivity: b.LastActivity,
-		ExpiresAt:    b.ExpiresAt,
-		IP:           b.IP,
-		UserAgent:    b.UserAgent,
-		Index:        b.Index,
-	})
-	app := sha256.Sum256([]byte(clientID))
-	return fmt.Sprintf("__Host-keystone-app-%x=ksw_%s.%s", app[:4], id, random)
 }
