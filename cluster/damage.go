@@ -100,7 +100,26 @@ func (g historyGuard) DeleteRange(first, last uint64) error {
 			g.haltOnReplaced(first)
 		}
 	}
+	if last < g.entries().last() {
+		last = min(last, g.lastDispensable())
+	}
+	if last < first {
+		return nil
+	}
 	return g.carefulLog.DeleteRange(first, last)
+}
+
+// lastDispensable is how far the start of the log may be cut. Raft counts the empty entries of elections as part of a snapshot, but the
+// state never sees them. Without them the log would not continue the state, which looks like damage at the next start.
+func (g historyGuard) lastDispensable() uint64 {
+	state, err := g.node.config.FSM.Store.Flushed()
+	if err != nil || state.Index == 0 {
+		return 0
+	}
+	if g.checkLeadsTo(state) != nil { // a snapshot has overtaken this entry: see trimmingFSM
+		return state.Index
+	}
+	return state.Index - 1 // a leader needs the state's last entry to continue after sending that state
 }
 
 // haltOnReplaced reports the damage before the log is changed, because this node may have the only copy of those entries.

@@ -40,6 +40,10 @@ func (f observedFSM) ApplyBatch(entries []*raft.Log) []any {
 func (f observedFSM) Snapshot() (raft.FSMSnapshot, error) {
 	f.timer.begin()
 	defer f.timer.end()
+	// After a received snapshot, only raft's note of it has the term of the state's last entry. Empty entries must not replace that note.
+	if errors.Is(f.log.GetLog(f.Applied(), new(raft.Log)), raft.ErrLogNotFound) {
+		return nil, raft.ErrNothingNewToSnapshot
+	}
 	return f.trimmingFSM.Snapshot()
 }
 

@@ -155,3 +155,22 @@ func TestRollingRestartUnderLoad(t *testing.T) {
 		testwait.Until(t, "all agree", func() bool { return allAgree(t, nodes[0], 3) })
 	})
 }
+
+func TestRestartAfterManyEmptyEntries(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		timings := fast()
+		timings.TrailingLogs = 2
+		n := start(t, cluster.Config{Name: "a", Secret: clusterSecret, Timings: timings})
+		n.ready()
+		n.put("last")
+		for range 5 {
+			if err := n.Raft().Barrier(0).Error(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := n.Raft().Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		n.restart().ready()
+	})
+}
