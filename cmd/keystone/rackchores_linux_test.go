@@ -24,6 +24,7 @@ func doChoresBehindNginx(r *rack) {
 	startWiki(r)
 	r.awaitWiki()
 	askTimeWithStockChrony(r)
+	loseEachMachine(r)
 
 	if out := a.run("cluster set-time " + time.Now().Add(-time.Minute).Format(time.RFC3339Nano)); !strings.Contains(out, "will be right in 1h") {
 		r.t.Fatal(out)
@@ -63,11 +64,11 @@ func startWiki(r *rack) {
 	testprocess.Start(r.t, r.network.Command(visitor, need.Program(r.t, "nginx"), "-e", "stderr", "-p", dir, "-c", "nginx.conf"))
 }
 
-func (r *rack) signInToWiki() {
+func (r *rack) signInToWiki() *testbrowser.Browser {
 	r.t.Helper()
 	b := testbrowser.New(r.t)
 	b.HTTP.Transport = r.visitorTransport()
-	b.Open("https://"+wikiHost).Submit("password", "username", "ada", "password", rackPassword).Shows("Hello, ada")
+	return b.Open("https://"+wikiHost).Submit("password", "username", "ada", "password", rackPassword).Shows("Hello, ada")
 }
 
 // awaitWiki first lets the shared address settle, because a browser does not repeat a request.
@@ -98,7 +99,7 @@ func (r *rack) awaitOneHolder() {
 	r.poll("one machine keeps the shared address", func() error {
 		var holders []int
 		for _, m := range r.machines {
-			if strings.Contains(m.output("ip", "address"), r.shared+"/") {
+			if m.hasSharedAddress() {
 				holders = append(holders, m.number)
 			}
 		}

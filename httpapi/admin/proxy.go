@@ -29,7 +29,7 @@ func (a *API) proxyRoutes() []engine.Route {
 					"If you protect several websites, you can repeat this parameter with a prefix for each, as in `wiki=http://127.0.0.1:8080`. " +
 					"The prefix is the website's `client_id`, its host name, or its host name and path. A URL without a prefix applies to all other websites. Default: `http://127.0.0.1:3001`.", Schema: isText},
 				{Name: "websites_only", Text: "Configure only the websites. Use this if another file or proxy already serves Keystone itself.", Schema: engine.Object{{"type", "boolean"}}},
-				{Name: "node", Text: "The address of a node. Can be repeated. Default: the shared address, or else the addresses that the nodes announce. To use the " +
+				{Name: "node", Text: "The address of a node. Can be repeated. Default: the shared address with the nodes as backups, or else the addresses that the nodes announce. To use the " +
 					"default, you need `read:cluster`.", Schema: isText},
 				{Name: "behind", Text: "The address or network of a tunnel or CDN in front of the proxy. Can be repeated.", Schema: isText},
 				{Name: "http_port", Text: "Make the proxy listen on this port with plain HTTP, for every host name in the generated configuration. Use this if TLS is terminated before requests reach " +
@@ -60,12 +60,13 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 		}
 		clients = append(clients, c)
 	}
+	var backups []string
 	if len(o.Nodes) == 0 {
 		if !x.Caller.Grants(iam.ScopeReadCluster) {
 			return out, iam.Invalid("node", "is required, because you need the scope %s to use the default addresses. "+
 				"Give the address of each Keystone node, such as node=10.0.0.7:8000. Use addresses that the proxy can reach", iam.ScopeReadCluster)
 		}
-		if o.Nodes, err = announcedAddresses(a.Cluster.Status(ctx)); err != nil {
+		if o.Nodes, backups, err = announcedAddresses(a.Cluster.Status(ctx)); err != nil {
 			return out, err
 		}
 	}
@@ -73,7 +74,7 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 	if err != nil {
 		return out, err
 	}
-	return proxyconfig.Write(o, a.View.Settings().Provider(), clients, domains...)
+	return proxyconfig.WriteWithBackups(o, backups, a.View.Settings().Provider(), clients, domains...)
 }
 
 // atSharedAddress returns the address of a node's API with the shared address as its host, if the node can have that address.
@@ -90,23 +91,23 @@ func atSharedAddress(n api.Node) (string, bool) {
 	return address, true
 }
 
-// announcedAddresses prefers the shared address, which outlasts the machines. Without one, it fails where a node's address is not known:
-// a proxy without that node would fail with the next outage.
-func announcedAddresses(c api.Cluster) (all []string, err error) {
+// announcedAddresses prefers the shared address, which outlasts the machines, with the nodes as backups. Without one, it fails where
+// a node's address is not known: a proxy without that node would fail with the next outage.
+func announcedAddresses(c api.Cluster) (all, backups []string, err error) {
 	for _, n := range c.Nodes {
 		if shared, usable := atSharedAddress(n); usable {
-			return []string{shared}, nil
+			return []string{shared}, engine.Each(c.Nodes, func(n api.Node) string { return n.HTTP }), nil
 		}
 	}
 	for _, n := range c.Nodes {
 		if n.HTTP == "" {
-			return nil, iam.Invalid("node", "is required, because the address of the Keystone node %q is unknown. "+
+			return nil, nil, iam.Invalid("node", "is required, because the address of the Keystone node %q is unknown. "+
 				"Give the address of every node, such as node=10.0.0.7:8000. Use addresses that the proxy can reach", n.Name)
 		}
 		all = append(all, n.HTTP)
 	}
 	slices.Sort(all)
-	return all, nil
+	return all, nil, nil
 }
 
 func proxyOptions(x *engine.Exchange) (o api.ProxyOptions, err error) {

@@ -6,7 +6,7 @@ import (
 )
 
 func (w *writer) caddy() {
-	w.set("nodes", strings.Join(w.nodeAddresses(), " "), "behind", strings.Join(w.Behind, " "), "nodeCA", w.NodeCA, "bind", w.Bind, "certificates", w.Certificates)
+	w.set("nodes", strings.Join(hostPorts(slices.Concat(w.Nodes, w.Backups)), " "), "behind", strings.Join(w.Behind, " "), "nodeCA", w.NodeCA, "bind", w.Bind, "certificates", w.Certificates)
 	w.intro("Caddy 2.6 or later: use this file as the Caddyfile, or import it there.")
 	w.caddyNodes()
 	for _, h := range w.Hosts {
@@ -46,8 +46,14 @@ func (w *writer) caddyNodes() {
 	health_interval 2s
 	# If a node can't be reached, Caddy tries another one.
 	lb_try_duration 5s
-	lb_try_interval 20ms
-	lb_policy round_robin
+	lb_try_interval 20ms`)
+	w.writeIf(len(w.Backups) == 0, `
+	lb_policy round_robin`)
+	w.writeIf(len(w.Backups) > 0, `
+	# The first address is the shared one. The nodes answer at their own addresses while it moves.
+	lb_policy first
+	fail_duration 3s`)
+	w.write(`
 	header_up Host {{keystoneHost}}
 	# Caddy sets X-Forwarded-For itself, but would pass on a Forwarded header from a visitor.
 	header_up -Forwarded`)

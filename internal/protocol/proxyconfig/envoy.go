@@ -30,6 +30,11 @@ static_resources:
           healthy_threshold: 1
           http_health_check: {path: /health/ready}`)
 	w.envoyEndpoints(w.Name, w.Nodes...)
+	w.writeIf(len(w.Backups) > 0, `
+          # The nodes answer at their own addresses while the shared address moves.
+          - priority: 1
+            lb_endpoints:`)
+	w.envoyAddresses(w.Backups)
 	for _, s := range w.Sites {
 		w.setSite(s)
 		w.write(`
@@ -166,6 +171,10 @@ func (w *writer) envoyEndpoints(cluster string, endpoints ...address) {
         cluster_name: ` + cluster + `
         endpoints:
           - lb_endpoints:`)
+	w.envoyAddresses(endpoints)
+}
+
+func (w *writer) envoyAddresses(endpoints []address) {
 	for _, a := range endpoints {
 		w.set("serverName", a.Name, "port", a.Port)
 		w.write(`

@@ -11,23 +11,13 @@ import (
 func (w *writer) nginx() {
 	w.set("nodes", w.Nodes[0].Scheme+"://"+w.Name, "certificates", cmp.Or(w.Certificates, "/etc/nginx/tls"),
 		"nodeCA", cmp.Or(w.NodeCA, "/etc/ssl/certs/ca-certificates.crt"))
+	w.set("tries", strconv.Itoa(max(3, 1+len(w.Backups))))
 	w.set("certifiedName", w.Keystone.Name)
 	if w.Issued && isIP(w.Keystone.Name) { // nginx compares only host names, and the cluster's certificates all have this one
 		w.set("certifiedName", authority.ServerName)
 	}
 	w.intro("nginx: include this file in the http block.")
-	w.write(`
-
-upstream {{name}} {`)
-	w.writeEach(w.nodeAddresses(), `
-    server {{each}} max_fails=1 fail_timeout=2s;`)
-	w.write(`
-    # The same nodes are listed again as backups, so that nginx still tries them after it has marked all of them as failed.`)
-	w.writeEach(w.nodeAddresses(), `
-    server {{each}} max_fails=0 backup;`)
-	w.write(`
-    keepalive 64;
-}`)
+	w.nginxUpstream()
 	for _, h := range w.Hosts {
 		w.nginxServer(h)
 		if h.Keystone {
@@ -40,6 +30,30 @@ upstream {{name}} {`)
 		}
 		w.write("\n}")
 	}
+}
+
+func (w *writer) nginxUpstream() {
+	w.write(`
+
+upstream {{name}} {`)
+	backups := w.Backups
+	if len(backups) > 0 {
+		w.writeEach(hostPorts(w.Nodes), `
+    server {{each}} max_fails=0;`)
+		w.write(`
+    # The nodes answer at their own addresses while the shared address moves.`)
+	} else {
+		backups = w.Nodes
+		w.writeEach(hostPorts(w.Nodes), `
+    server {{each}} max_fails=1 fail_timeout=2s;`)
+		w.write(`
+    # The same nodes are listed again as backups, so that nginx still tries them after it has marked all of them as failed.`)
+	}
+	w.writeEach(hostPorts(backups), `
+    server {{each}} max_fails=0 backup;`)
+	w.write(`
+    keepalive 64;
+}`)
 }
 
 // nginxServer begins a server block.
@@ -244,7 +258,7 @@ func (w *writer) nginxToNodes() {
         proxy_http_version 1.1;
         proxy_set_header X-Forwarded-For $remote_addr;
         proxy_set_header Forwarded "";
-        proxy_next_upstream_tries 3;
+        proxy_next_upstream_tries {{tries}};
         proxy_connect_timeout 1s;`)
 	w.writeIf(w.NodesTLS(), `
         proxy_ssl_verify on;

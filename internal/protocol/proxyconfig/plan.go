@@ -22,6 +22,7 @@ type plan struct {
 	Serves   bool // Keystone's own host is in the file
 	Issued   bool // the certificates come from the cluster's authority
 	Nodes    []address
+	Backups  []address // used only while Nodes fail
 	Hosts    []*host
 	Sites    []*site
 
@@ -62,8 +63,8 @@ func (p *plan) Listeners() (first []*host) {
 	return first
 }
 
-func (p *plan) nodeAddresses() (all []string) {
-	for _, node := range p.Nodes {
+func hostPorts(nodes []address) (all []string) {
+	for _, node := range nodes {
 		all = append(all, node.HostPort())
 	}
 	return all
@@ -152,6 +153,20 @@ func (p *plan) readNodes(nodes []string) error {
 		return iam.Invalid("node", "addresses are required, because Keystone does not know how the proxy can reach the nodes. On the command line, add --node HOST:PORT for each node")
 	}
 	return nil
+}
+
+// readBackups leaves out the addresses that a proxy may be unable to use, because a backup must never break the file. nginx does not even
+// start with a host name that it can't resolve.
+func (p *plan) readBackups(nodes []string) {
+	for _, text := range slices.Sorted(slices.Values(nodes)) {
+		node, ok := parseAddress(text)
+		ip, _ := netip.ParseAddr(node.Name)
+		first, _ := netip.ParseAddr(p.Nodes[0].Name)
+		isReachable := ip.IsValid() && !ip.IsUnspecified() && ip.IsLoopback() == first.IsLoopback()
+		if ok && isReachable && node.TLS() == p.NodesTLS() {
+			p.Backups = append(p.Backups, node)
+		}
+	}
 }
 
 // hostOf returns the virtual host that serves a public address, and adds it if it is new.

@@ -19,6 +19,11 @@ var FileNames = map[string]string{"nginx": "nginx.conf", "caddy": "Caddyfile", "
 // Write returns the configuration for a cluster with that public URL, and for the websites of the clients. The options must name
 // the nodes. appDomains are those in which the cluster issues certificates to applications.
 func Write(o api.ProxyOptions, publicURL string, clients []iam.Client, appDomains ...string) (api.ProxyConfig, error) {
+	return WriteWithBackups(o, nil, publicURL, clients, appDomains...)
+}
+
+// WriteWithBackups is Write for options that name the shared address. While that fails, the proxy uses the nodes' own addresses in backups.
+func WriteWithBackups(o api.ProxyOptions, backups []string, publicURL string, clients []iam.Client, appDomains ...string) (api.ProxyConfig, error) {
 	name, known := FileNames[o.Proxy]
 	if !known {
 		return api.ProxyConfig{}, iam.Invalid("proxy", "must be \"nginx\", \"caddy\", \"traefik\" or \"envoy\"")
@@ -31,6 +36,7 @@ func Write(o api.ProxyOptions, publicURL string, clients []iam.Client, appDomain
 		return api.ProxyConfig{}, iam.Invalid("proxy", "can't be \"envoy\" if the proxy connects to a node or website with https://. "+
 			"Choose \"nginx\", \"caddy\" or \"traefik\"")
 	}
+	p.readBackups(backups)
 	p.useIssuedCertificates(o.Proxy, appDomains)
 	w := newWriter(p)
 	map[string]func(){"nginx": w.nginx, "caddy": w.caddy, "traefik": w.traefik, "envoy": w.envoy}[o.Proxy]()

@@ -126,8 +126,12 @@ func (w *writer) traefikMiddlewares() {
       headers:
         customRequestHeaders: {Forwarded: "", Host: "{{keystoneHost}}"}
     # If a node can't be reached, Traefik tries another one.
-    {{name}}-retry:
+    {{name}}-retry:`)
+	w.writeIf(len(w.Backups) == 0, `
       retry: {attempts: 3}`)
+	w.writeIf(len(w.Backups) > 0, `
+      # The attempts last until a health check has noticed that the shared address fails.
+      retry: {attempts: 10, initialInterval: 400ms}`)
 	w.writeIf(len(w.Sites) > 0, `
     {{name}}-no-tunnel:
       headers:
@@ -177,13 +181,17 @@ func (w *writer) traefikServices() {
 	w.write(`
 
   services:
-    {{name}}:
-      loadBalancer:
-        serversTransport: {{name}}
-        healthCheck: {path: /health/ready, interval: 2s, timeout: 1500ms}
-        servers:`)
-	w.writeEach(w.nodeAddresses(), `
-          - url: `+w.Nodes[0].Scheme+`://{{each}}`)
+    {{name}}:`)
+	w.writeIf(len(w.Backups) > 0, `
+      # The nodes answer at their own addresses while the shared address moves.
+      failover: {service: {{name}}-shared, fallback: {{name}}-nodes}
+    {{name}}-shared:`)
+	w.traefikBalancer(w.Nodes)
+	if len(w.Backups) > 0 {
+		w.write(`
+    {{name}}-nodes:`)
+		w.traefikBalancer(w.Backups)
+	}
 	for _, s := range w.Sites {
 		w.setSite(s)
 		w.write(`
@@ -192,4 +200,14 @@ func (w *writer) traefikServices() {
         servers:
           - url: {{upstream}}`)
 	}
+}
+
+func (w *writer) traefikBalancer(nodes []address) {
+	w.write(`
+      loadBalancer:
+        serversTransport: {{name}}
+        healthCheck: {path: /health/ready, interval: 2s, timeout: 1500ms}
+        servers:`)
+	w.writeEach(hostPorts(nodes), `
+          - url: `+nodes[0].Scheme+`://{{each}}`)
 }

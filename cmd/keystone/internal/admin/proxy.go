@@ -29,7 +29,8 @@ the URI https://wiki.example.com/.keystone/callback protects wiki.example.com. O
 If all websites are in a domain of Keystone's root certificate, the proxy serves only the websites, and uses the files
 that "keystone authority issue" writes. It expects them in /etc/PROXY/tls, or in the folder of --certificates.
 
-The proxy connects to the cluster's shared address. Without one, the file lists the addresses of all nodes.
+The proxy connects to the cluster's shared address, and to the nodes' own IP addresses while it moves. Without a shared
+address, the file lists the addresses of all nodes.
 Run the command again after you change these addresses, the host name of Keystone or of a website, or the claims
 of a website's client. The configuration for Envoy is untested.`,
 		Example: `  keystone proxy config nginx > /etc/nginx/conf.d/keystone.conf
@@ -45,7 +46,7 @@ of a website's client. The configuration for Envoy is untested.`,
 		"WEBSITE is a client_id, a host, or a host with a path")
 	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "configure only the websites, and not Keystone's own host; use this if another file or proxy already serves Keystone")
 	cli.SetsField(f, "websites_only", "websites-only")
-	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the shared address, or else the addresses that the nodes announce)")
+	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the shared address with the nodes as backups, or else the addresses that the nodes announce)")
 	f.StringSliceVar(&o.Behind, "behind", nil, "if the proxy is behind a tunnel or CDN: the address or network of that tunnel or CDN; can be repeated")
 	f.IntVar(&o.HTTPPort, "http-port", 0, "port on which the proxy serves Keystone and the protected websites without TLS; use this if a tunnel or CDN in front of the proxy terminates TLS")
 	cli.SetsField(f, "http_port", "http-port")
