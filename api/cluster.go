@@ -12,6 +12,8 @@ type Health struct {
 	AppliedIndex uint64 `json:"applied_index"`
 	// A problem, such as full disks, that needs attention but does not stop the node from answering.
 	Notice string `json:"notice,omitempty"`
+	// Whether the node is joining as a voter, and does not vote yet. Until it does, don't stop or replace another node.
+	AwaitsVote bool `json:"awaits_vote,omitempty"`
 }
 
 // Cluster is the status of all nodes, as seen by the node that answers.
@@ -132,6 +134,9 @@ type Node struct {
 	Trouble string `json:"trouble,omitempty"`
 	// The subfolders of the node's data folder that hold copies of damaged data.
 	DamagedCopies []string `json:"damaged_copies,omitempty"`
+	// Those of `damaged_copies` that the node set aside because a machine went back to an older copy of its disk. They may be the only
+	// record of confirmed changes, such as revocations.
+	LostChanges []string `json:"lost_changes,omitempty"`
 	// How the node erases deleted data. Absent if the node does not answer, or runs a release without compaction.
 	Compaction *Compaction `json:"compaction,omitzero"`
 	// The machine's part in the shared address. Absent if it has none, or if the node does not answer.

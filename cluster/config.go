@@ -113,7 +113,7 @@ type Timings struct {
 	SnapshotInterval  time.Duration
 	SnapshotThreshold uint64
 	TrailingLogs      uint64        // kept for followers that were away, before they need a whole snapshot
-	Stabilisation     time.Duration // how long a newcomer must be healthy before it may vote
+	Stabilisation     time.Duration // how long a newcomer that gets no lease must follow the log before it may vote
 	Retry             time.Duration // between two attempts to form or to join
 	GossipProbe       time.Duration
 	Lease             time.Duration // see lease.Config

@@ -104,3 +104,12 @@ func (n *Node) SendEmptyAppend(name, address string) error {
 	request := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 	return n.commits.send(member.ID, raft.ServerAddress(address), &request, new(raft.AppendEntriesResponse))
 }
+
+// RememberMembership returns a function after which the node seems to have applied no later membership than the present one.
+func (n *Node) RememberMembership() (goBack func()) {
+	present := n.members.committed.Load()
+	return func() { n.members.committed.Store(present) }
+}
+
+// Greet tells the node at the address about this node's membership.
+func (n *Node) Greet(ctx context.Context, address string) { n.greetSilentMember(ctx, address) }

@@ -35,6 +35,8 @@ type greeting struct {
 	List   []Peer `cbor:"3,keyasint,omitempty"` // the initial list that it was given, as long as it has no cluster
 	// Address is where a member is now, perhaps elsewhere than the configuration says; see moved.go.
 	Address string `cbor:"4,keyasint,omitempty"`
+
+	Committed memberList `cbor:"814,keyasint,omitzero"`
 }
 
 // introduction is what a node says of itself.
@@ -54,6 +56,8 @@ type introduction struct {
 	RestoredAt uint64     `cbor:"812,keyasint,omitempty"` // the first log index after the cluster's last restore
 	// Unproven says that the caller is no Member, but may turn out to be one. See provesRemoval.
 	Unproven bool `cbor:"813,keyasint,omitempty"`
+	// Committed lets the caller tell whose membership is newer. See rollback.go.
+	Committed memberList `cbor:"814,keyasint,omitzero"`
 	// Machine is only for callers that are no nodes, such as keystone init.
 	Machine MachineStatus `cbor:"1600,keyasint,omitzero"`
 }
@@ -102,6 +106,7 @@ func (s *self) introduce(_ context.Context, from caller, g greeting) (introducti
 			i.RestoredAt = s.restoredAt()
 			i.Unproven = !s.provesRemoval(from.nodeID)
 		}
+		i.Committed = s.members.committedList()
 		for _, m := range s.members.servers() {
 			i.Members = append(i.Members, server{ID: string(m.ID), Address: string(m.Address)})
 		}
@@ -218,11 +223,14 @@ func (f *bootstrapper) greetAll(ctx context.Context) (answers []found, missing [
 
 func (f *bootstrapper) greet(ctx context.Context, address string) (introduction, error) {
 	var intro introduction
-	g := greeting{Name: f.config.Name, NodeID: f.nodeID, Address: f.advertise}
+	g := greeting{Name: f.config.Name, NodeID: f.nodeID, Address: f.advertise, Committed: f.members.committedList()}
 	if f.members.empty() {
 		g.List = f.config.Initial
 	}
 	err := f.client.call(ctx, target{address: address}, "/hello", g, &intro)
+	if err == nil {
+		f.hearList(caller{clusterID: intro.ClusterID, nodeID: intro.NodeID}, intro.Committed)
+	}
 	return intro, err
 }
 

@@ -118,10 +118,16 @@ func (g *Gathered) addFiles(folder, stateName string, expectBoth bool) error {
 	return nil
 }
 
-// damagedCopyPaths returns the damaged copies in a data folder, the latest first.
+// damagedCopyPaths returns the damaged copies in a data folder, the latest first. A copy with lost changes has another history, whose
+// terms may be higher than the cluster's. It counts only while the node has nothing else.
 func damagedCopyPaths(folder string) (paths []string) {
+	p, err := readLocation(folder)
+	isWaiting := err == nil && p.Healing != nil
 	for _, name := range slices.Backward(damagedCopies(folder)) {
-		paths = append(paths, filepath.Join(folder, name))
+		path := filepath.Join(folder, name)
+		if !HoldsLostChanges(path) || (isWaiting && len(paths) == 0) {
+			paths = append(paths, path)
+		}
 	}
 	return paths
 }

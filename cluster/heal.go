@@ -48,13 +48,17 @@ type healing struct {
 // start the node joins its cluster as a newcomer. Of c it uses the name, the folder and the addresses. With ErrNoPeers
 // nothing was changed.
 func SetAside(c Config, statePath string) (kept string, err error) {
+	return setAside(c, statePath, nil)
+}
+
+func setAside(c Config, statePath string, damage error) (kept string, err error) {
 	c = c.withDefaults()
 	d, err := openDataDir(c.DataDir, c.Name)
 	if err != nil {
 		return "", err
 	}
 	old := d.now()
-	peers := old.healingPeers(&c)
+	peers := old.healingPeers(&c, damage)
 	if len(peers) == 0 {
 		return "", ErrNoPeers
 	}
@@ -62,7 +66,7 @@ func SetAside(c Config, statePath string) (kept string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if kept, err = d.moveData(statePath); err != nil {
+	if kept, err = d.moveData(statePath, damage); err != nil {
 		return "", cannotMove(err)
 	}
 	return kept, d.write(location{
@@ -88,7 +92,10 @@ func (p location) nextHealing(peers []string) (*healing, error) {
 }
 
 // healingPeers returns where to find the cluster again, or nothing if this node was its only voter.
-func (p location) healingPeers(c *Config) (addresses []string) {
+func (p location) healingPeers(c *Config, damage error) (addresses []string) {
+	if found, _ := errors.AsType[divergence](damage); len(found.peers) > 0 {
+		return found.peers
+	}
 	if p.Healing != nil && (len(p.Healing.Peers) > 0 || len(p.Members) == 0) {
 		return p.Healing.Peers
 	}
@@ -127,7 +134,7 @@ func (c Config) joinOnly(h *healing) Config {
 
 // moveData moves the log first. A crash at any later point leaves a member without its log, which counts as damage, so
 // the old id never runs again.
-func (d *dataDir) moveData(statePath string) (string, error) {
+func (d *dataDir) moveData(statePath string, damage error) (string, error) {
 	if err := d.joined(); err != nil {
 		return "", err
 	}
@@ -141,6 +148,11 @@ func (d *dataDir) moveData(statePath string) (string, error) {
 	kept, err := d.newDamagedFolder()
 	if err != nil {
 		return "", err
+	}
+	if found, diverged := errors.AsType[divergence](damage); diverged {
+		if err := kept.markLostChanges(found); err != nil {
+			return "", err
+		}
 	}
 	if err := d.moveLog(kept); err != nil {
 		return "", err
@@ -190,7 +202,7 @@ func (n *Node) FinishHealing() error {
 	if err := n.recordMembers(); err != nil {
 		return err
 	}
-	copies := n.DamagedCopies()
+	copies := slices.DeleteFunc(n.DamagedCopies(), n.self.dir.holdsLostChanges)
 	for _, name := range copies[:max(0, len(copies)-maxDamagedCopies)] {
 		if err := os.RemoveAll(filepath.Join(n.self.dir.path, name)); err != nil {
 			n.config.Logger.Warn("cannot delete an old copy of damaged data", "error", err)

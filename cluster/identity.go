@@ -260,7 +260,7 @@ func (id *identity) check(c caller, protocol string) error {
 
 // isMember tells whether the latest configuration names the node. That configuration may be older than the leader, from which alone this
 // node can get a newer one. So a node that is still joining takes the word of whoever has a certificate for its cluster, and any node
-// accepts the leader that a member has named.
+// accepts the leader that a member has named, and the members of a newer committed list.
 func (id *identity) isMember(c caller) bool {
 	ours := id.cluster()
 	if ours == "" || c.clusterID != ours {
@@ -268,5 +268,5 @@ func (id *identity) isMember(c caller) bool {
 	}
 	m := id.members
 	isJoining := m.empty() || (m.replaying.Load() && !m.starting() && !m.has(id.nodeID))
-	return isJoining || m.has(c.nodeID) || m.isNamedLeader(c.nodeID)
+	return isJoining || m.has(c.nodeID) || m.isNamedLeader(c.nodeID) || m.newerList().has(c.nodeID)
 }

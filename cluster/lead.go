@@ -112,7 +112,7 @@ func (l *leadership) lead(ctx context.Context) {
 	running.Wait()
 }
 
-// promotion is the leader's duty that makes new nodes voters once they have kept up with the log for a while. It skips nodes that report
+// promotion is the leader's duty that makes new nodes voters once they have caught up. It skips nodes that report
 // themselves as non-voters. Absent voters are never demoted, because a cluster that shrinks automatically would soon be one node. A dead
 // voter is only replaced by a new node with the same name.
 type promotion struct {
@@ -121,7 +121,7 @@ type promotion struct {
 	applied       func() uint64
 	closed        <-chan struct{}
 	stabilisation time.Duration
-	founder       func(name string) bool // one of the initial list, which may vote at once
+	pause         time.Duration // between two rounds
 	logger        *slog.Logger
 }
 
@@ -130,13 +130,14 @@ const maxBehind = 250
 
 func (p *promotion) run(ctx context.Context) {
 	healthySince := map[raft.ServerID]time.Time{}
-	for waitFor(ctx, max(p.stabilisation/10, 20*time.Millisecond)) {
+	for waitFor(ctx, p.pause) {
 		for _, s := range p.members.servers() {
 			if s.Suffrage == raft.Voter {
 				delete(healthySince, s.ID)
 				continue
 			}
-			if !p.follows(ctx, s) {
+			follows, hasLease := p.follows(ctx, s)
+			if !follows {
 				delete(healthySince, s.ID)
 				continue
 			}
@@ -145,7 +146,9 @@ func (p *promotion) run(ctx context.Context) {
 				since = time.Now()
 				healthySince[s.ID] = since
 			}
-			if time.Since(since) >= p.stabilisation || p.founder(nameOf(string(s.ID))) {
+			// A lease shows that the node has caught up, and that its clock agrees. A node without one gets time to correct its clock.
+			// It must vote in the end, because the leader may need its vote to give any lease.
+			if hasLease || time.Since(since) >= p.stabilisation {
 				_ = p.promote(ctx, s) // tried again in the next round
 			}
 		}
@@ -153,10 +156,10 @@ func (p *promotion) run(ctx context.Context) {
 }
 
 // follows tells whether a node that may vote one day keeps up with the log now.
-func (p *promotion) follows(ctx context.Context, s raft.Server) bool {
+func (p *promotion) follows(ctx context.Context, s raft.Server) (follows, hasLease bool) {
 	at := p.applied()
 	r, err := p.survey(ctx, s)
-	return err == nil && !r.NonVoter && r.Applied+maxBehind >= at
+	return err == nil && !r.NonVoter && r.Applied+maxBehind >= at, r.HasLease
 }
 
 func (p *promotion) promote(ctx context.Context, s raft.Server) error {

@@ -412,6 +412,13 @@ func (l *leases) takeOver(ctx context.Context, barrier func(context.Context) err
 	return nil
 }
 
+// resign ends this leader's lease at once, and leaves nothing for stale reads.
+func (l *leases) resign() {
+	l.grants.Lead(0, l.now())
+	l.own.Drop(l.now())
+	l.known.Store(0)
+}
+
 // drain stops granting leases to a node that is being removed, and waits for its lease to expire. Revocations do not wait for
 // non-members.
 func (l *leases) drain(ctx context.Context, nodeID string) error {

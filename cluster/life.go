@@ -108,6 +108,7 @@ func (n *Node) watch(ctx context.Context) {
 	pause := n.config.Timings.Retry
 	var outSince time.Time // since when this node has found itself left out
 	for ctx.Err() == nil {
+		n.stopIfRolledBack(ctx)
 		n.mux.expel()
 		n.client.forget(n.targets())
 		if g := n.chat(ctx); g != nil {
@@ -201,7 +202,8 @@ func (n *Node) leftOut(ctx context.Context) (out bool, err error) {
 				}
 				return false, nil
 			}
-			out = out || !intro.Unproven
+			isProven := !intro.Unproven && !intro.Committed.isOlderThan(n.members.committedList())
+			out = out || isProven
 		}
 	}
 	return out, nil

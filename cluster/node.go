@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -173,7 +172,7 @@ func (n *Node) wire() {
 	survey := statusPoller{n}
 	votes := &promotion{
 		members: n.members, survey: survey.ask, applied: c.FSM.Applied, closed: n.closed,
-		stabilisation: c.Timings.Stabilisation, founder: n.isFounder, logger: c.Logger,
+		stabilisation: c.Timings.Stabilisation, pause: c.Timings.Retry, logger: c.Logger,
 	}
 	n.admission = &admission{members: n.members, client: n.client, closed: n.closed, alive: n.gossips, leases: n.leases, yield: n.yield, vote: votes, takeVote: n.self.takeVote, logger: c.Logger}
 	n.versionGate = &versionGate{members: n.members, fsm: c.FSM, survey: survey.ask, config: &n.config, joining: &n.admission.mu, last: map[raft.ServerID]memberVersion{}}
@@ -188,11 +187,11 @@ func (n *Node) wire() {
 	n.leadership = &leadership{notify: make(chan bool, 16), setup: n.takeOver, yield: n.yield, logger: c.Logger}
 	n.clock = &clockCheck{nodeID: id, members: n.members, survey: survey.ask, now: c.Now, state: c.FSM.Time, jumped: n.leases.jumped, yield: n.yield, logger: c.Logger}
 	n.space = &spaceCheck{disk: n.disk, successors: n.askSuccessors, transfer: n.transferTo, logger: c.Logger}
-	for _, duty := range []func(context.Context){n.clock.run, n.space.run, votes.run, n.commits.run, n.lags.run} {
+	for _, duty := range []func(context.Context){n.clock.run, n.space.run, votes.run, n.commits.run, n.lags.run, n.greetSilentMembers} {
 		n.leadership.add(duty)
 	}
 
-	hello, join := handle(n.self.introduce), handle(n.admission.admit)
+	hello, join := handle(n.receiveGreeting), handle(n.admission.admit)
 	hello.open, join.open = true, true
 	n.rpc = &rpcServer{identity: n.self.identity, ctx: n.ctx, logger: c.Logger, routes: map[string]route{
 		"/hello":    hello,
@@ -325,10 +324,6 @@ func (n *Node) barrier(ctx context.Context) error {
 		return err
 	}
 	return n.requireSecret()
-}
-
-func (n *Node) isFounder(name string) bool {
-	return slices.ContainsFunc(n.config.Initial, func(p Peer) bool { return p.Name == name })
 }
 
 // heard is what gossip knows of the nodes that are alive.

@@ -39,7 +39,7 @@ func Repair(c Config, statePath string, damage error) (remedy Remedy, kept strin
 	if err != nil && !errors.Is(err, store.ErrDamaged) {
 		return 0, "", err
 	}
-	logIntact, peers := err == nil, p.healingPeers(&c)
+	logIntact, peers := err == nil, p.healingPeers(&c, damage)
 	logUsable := logIntact && len(held) > 0 && !errors.As(damage, new(rejoinError))
 	canGetState := held.continues(0) || len(peers) > 0 || len(p.Members) > 1
 	switch {
@@ -55,7 +55,7 @@ func Repair(c Config, statePath string, damage error) (remedy Remedy, kept strin
 		kept, err = d.replaceLog(statePath)
 		return NewLog, kept, err
 	}
-	kept, err = SetAside(c, statePath)
+	kept, err = setAside(c, statePath, damage)
 	return Rejoin, kept, err
 }
 

@@ -28,6 +28,7 @@ type replicas struct {
 type replica struct {
 	matched         uint64 // up to here its log is the leader's; 0 after a failure
 	heartbeats      uint64 // how many it has answered
+	silent          bool   // it did not answer the last heartbeat
 	receiving       bool   // a snapshot is on its way
 	failedSnapshots int    // in a row
 }
@@ -63,9 +64,12 @@ func isHeartbeat(request *raft.AppendEntriesRequest) bool {
 func (t raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	err := t.appendInParts(id, to, args, resp)
 	if isHeartbeat(args) {
-		if err == nil {
-			t.replicas.update(id, args.Term, func(r *replica) { r.heartbeats++ })
-		}
+		t.replicas.update(id, args.Term, func(r *replica) {
+			r.silent = err != nil
+			if err == nil {
+				r.heartbeats++
+			}
+		})
 		return err
 	}
 	var matched uint64

@@ -72,6 +72,7 @@ func (n *Node) compareHistory(ctx context.Context) {
 
 // markForgotten makes this node give up its log, because the cluster has continued without an entry that it has applied.
 func (l *raftLog) markForgotten(index uint64) error {
-	return l.file.MarkDamaged(fmt.Errorf("the other nodes have lost entry %d and continued without it, so this node must drop that entry too. "+
-		"Check the disks of the other nodes as well", index))
+	reason := fmt.Sprintf("the other nodes have lost entry %d and continued without it, so this node must drop that entry too. "+
+		"Another machine probably went back to an older copy of its disk", index)
+	return l.file.MarkDamaged(divergence{reason: reason})
 }

@@ -51,6 +51,7 @@ type NodeStatus struct {
 	CertificateSHA256       string   // see Config
 	DiskEncryption          string   // see Config
 	DamagedCopies           []string // see Node.DamagedCopies
+	LostChanges             []string // those of them for which HoldsLostChanges is true
 	HasLease                bool     // it may answer from its own state
 	DiskFree                uint64   // bytes; 0: not known
 	StartedAt               iam.Time // 0: not known
@@ -129,6 +130,7 @@ type report struct {
 
 	OtherSettings []string `cbor:"21,keyasint,omitempty"` // see Config
 	DamagedCopies []string `cbor:"50,keyasint,omitempty"` // see Node.DamagedCopies
+	LostChanges   []string `cbor:"51,keyasint,omitempty"` // see NodeStatus
 
 	HasLease  bool     `cbor:"32,keyasint,omitempty"`
 	DiskFree  uint64   `cbor:"33,keyasint,omitempty"` // bytes
@@ -166,6 +168,7 @@ func (s statusPoller) receive(_ context.Context, _ caller, request reportRequest
 		HoldCommands: n.config.heldVersion(), DiskEncryption: n.config.DiskEncryption,
 	}
 	r.DamagedCopies = n.DamagedCopies()
+	r.LostChanges = n.self.dir.withLostChanges(r.DamagedCopies)
 	r.ApplyStuck = n.applying.stuck()
 	r.Laggards = n.lags.laggards()
 	leased, conduct := n.leases.callers.Report()
@@ -281,7 +284,7 @@ func (s statusPoller) present(m raft.Server, r report) NodeStatus {
 		Commands: max(1, r.Commands), Format: max(1, r.Format), Trouble: r.Trouble, DamagedCopies: r.DamagedCopies, Compaction: r.Compaction,
 		OtherSettings: r.OtherSettings, HasLease: r.HasLease, DiskFree: r.DiskFree, StartedAt: r.StartedAt, HoldCommands: r.HoldCommands,
 		Callers: r.Callers, SlowCallers: r.SlowCallers, LDAPURLs: r.LDAPURLs, CertificateName: r.CertificateName, CertificateSHA256: r.CertificateSHA256,
-		Machine: r.Machine,
+		Machine: r.Machine, LostChanges: r.LostChanges,
 	}
 	if len(r.Hash) == 0 {
 		return status

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -41,6 +42,15 @@ func (n *Node) Demote(ctx context.Context, name string) error {
 
 // wantsVote tells whether this node is to vote once it follows closely.
 func (s *self) wantsVote() bool { return !s.config.NonVoter && !s.dir.now().NoVote }
+
+// AwaitsVote tells whether this node is to vote, and the cluster has not committed that yet.
+func (n *Node) AwaitsVote() bool {
+	return n.self.wantsVote() && !hasVote(n.members.committedServers(), n.self.nodeID)
+}
+
+func hasVote(servers []raft.Server, nodeID string) bool {
+	return slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == nodeID && s.Suffrage == raft.Voter })
+}
 
 // takeVote is the member's side.
 func (s *self) takeVote(_ context.Context, _ caller, request voteRequest) (done, error) {

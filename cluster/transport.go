@@ -187,6 +187,7 @@ type members struct {
 	raft      atomic.Pointer[raft.Raft]
 	moved     whereabouts
 	committed atomic.Pointer[committedMembership]
+	heardList atomic.Pointer[memberList] // see hearList
 	// heardTerm is the term of a new leader's heartbeat. While the disk hangs, raft stays in an earlier term, with its old leader.
 	heardTerm atomic.Uint64
 	replaying atomic.Bool // see location.Replaying

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -114,10 +116,7 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 				fmt.Fprintf(out, "%s: %s\n", n.Name, n.Trouble)
 			}
 			tellCompaction(out, n)
-			if len(n.DamagedCopies) > 0 {
-				fmt.Fprintf(out, "The node %q found damaged data. Check its disk. When all nodes are ready, delete the damaged copies (%s) from its data folder.\n",
-					n.Name, strings.Join(n.DamagedCopies, ", "))
-			}
+			tellSetAside(out, n)
 		}
 		if status.Mixed {
 			fmt.Fprintln(out, "The nodes run different versions of Keystone. To use the new features, upgrade the remaining nodes.")
@@ -283,4 +282,16 @@ func agreement(n api.Node) string {
 		return "equal"
 	}
 	return "DIFFERS"
+}
+
+func tellSetAside(out io.Writer, n api.Node) {
+	if len(n.LostChanges) > 0 {
+		fmt.Fprintf(out, "A machine was rolled back, so the cluster may have lost changes that the node %q had. Keep %s in its data folder, and run \"keystone doctor\".\n",
+			n.Name, strings.Join(n.LostChanges, ", "))
+	}
+	damaged := slices.DeleteFunc(slices.Clone(n.DamagedCopies), func(name string) bool { return slices.Contains(n.LostChanges, name) })
+	if len(damaged) > 0 {
+		fmt.Fprintf(out, "The node %q found damaged data. Check its disk. When all nodes are ready, delete the damaged copies (%s) from its data folder.\n",
+			n.Name, strings.Join(damaged, ", "))
+	}
 }

@@ -24,6 +24,8 @@ const healthPause = 250 * time.Millisecond
 
 var errYieldsAddress = errors.New("this machine leaves the shared address to the others: see keystone cluster status")
 
+var errAwaitsVote = errors.New("the node answers requests, but does not vote yet. Don't stop or replace another node until it does: see keystone cluster status")
+
 func healthCommand() *cobra.Command {
 	var url string
 	var wait time.Duration
@@ -40,7 +42,7 @@ func healthCommand() *cobra.Command {
 	}
 	config.AddFlags(cmd.Flags(), "data")
 	cmd.Flags().StringVar(&url, "url", "", "URL of the node to ask; needs no token (default: the node on this machine)")
-	cmd.Flags().DurationVar(&wait, "wait", 0, "maximum time to wait for the node to become ready, for example after a restart")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "maximum time to wait for the node to become ready, for example after a restart. A node that joins as a voter must also have its vote")
 	notice := cmd.Flags().Bool("notice", false, "for a shell login: print the serious findings of all nodes, or nothing if there are none, and always exit with 0")
 	cmd.MarkFlagsMutuallyExclusive("notice", "url")
 	cmd.MarkFlagsMutuallyExclusive("notice", "wait")
@@ -62,12 +64,15 @@ func healthCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if wait > 0 && !live && h.AwaitsVote {
+				return errAwaitsVote
+			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s: %s (%s), leader %s, applied index %d\n", h.Node, h.Status, h.Role, h.Leader, h.AppliedIndex)
 			return nil
 		}
 		if url == "" {
 			err := operator.OverSocket(cmd, ask)
-			unanswered := err != nil && client.CodeOf(err) == "" && !errors.Is(err, errYieldsAddress)
+			unanswered := err != nil && client.CodeOf(err) == "" && !errors.Is(err, errYieldsAddress) && !errors.Is(err, errAwaitsVote)
 			if unanswered && port != 0 && healthyAtPort(cmd.Context(), port, live) {
 				return nil
 			}

@@ -117,7 +117,7 @@ func (s *firstSteps) tell(out io.Writer) {
 	s.tellOldService(out)
 	fmt.Fprintf(out, "Start the node:\n\n  %s\n\n", s.start())
 	if len(s.join) > 0 {
-		fmt.Fprintf(out, "The node then joins the cluster. It becomes a voter after it has kept up with the leader for ten seconds.\nTo list the nodes, run:\n\n  keystone cluster status%s\n", s.dataFlag())
+		fmt.Fprintf(out, "The node then joins the cluster. It becomes a voter as soon as it has caught up with the leader.\nTo list the nodes, run:\n\n  keystone cluster status%s\n", s.dataFlag())
 		return
 	}
 	if s.old != nil {

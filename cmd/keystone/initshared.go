@@ -123,5 +123,6 @@ func (s *firstSteps) addSharedAddress(ctx context.Context, out io.Writer) error 
 		fmt.Fprint(out, "Start the shared address:\n\n  systemctl start keystone-address\n\n")
 	}
 	fmt.Fprintf(out, "Do the same on the other machines. Then point the host name of the public URL to %s.\n", s.shared.Prefix.Addr())
+	tellProxiesToUpdate(ctx, out, c)
 	return nil
 }

@@ -14,19 +14,23 @@ import (
 )
 
 func TestSharedAddressForConfiguredNode(t *testing.T) {
-	const yaml = "keystone_http: \":443\"\nkeystone_tls: auto\nkeystone_data: /srv/node\n"
+	const yaml = "keystone_http: \":443\"\nkeystone_tls: auto\nkeystone_data: /srv/node\nkeystone_trusted_proxies: 198.51.100.20\n"
 	file := filepath.Join(t.TempDir(), "keystone.yaml")
 	if err := newFile(file, 0o600, yaml); err != nil {
 		t.Fatal(err)
 	}
+	var printed strings.Builder
 	add := func(address string) error {
 		s := firstSteps{config: file, sharedText: address, links: func() ([]machine.Link, error) {
 			return []machine.Link{{Name: "eth7", Addresses: []netip.Prefix{netip.MustParsePrefix("198.51.100.7/24")}}}, nil
 		}}
-		return s.addSharedAddress(t.Context(), io.Discard)
+		return s.addSharedAddress(t.Context(), &printed)
 	}
 	if err := add("198.51.100.10"); err != nil {
 		t.Fatal(err)
+	}
+	if !strings.Contains(printed.String(), "proxies at 198.51.100.20") {
+		t.Errorf("the proxy to update is not named:\n%s", &printed)
 	}
 	if add("198.51.100.11") == nil {
 		t.Error("a second address was accepted")

@@ -54,6 +54,7 @@ secret. The printed line starts with a space, so most shells don't save the line
 				return errors.New("no node of the cluster answers: see keystone cluster status")
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), joinLine(secrets, addresses, joinFlags(c)))
+			adviseIfURLOnOneMachine(ctx, cmd.ErrOrStderr(), c, status.Nodes)
 			return nil
 		})
 	}

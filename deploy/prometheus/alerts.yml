@@ -208,7 +208,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} found damaged data and set it aside."
-          description: The node heals by itself. Check its disk. When all nodes are ready, delete the damaged-* folders in its data folder.
+          description: The node heals by itself. Run keystone doctor, which says whether its disk is at fault, and whether you can delete the damaged-* folders in its data folder.
       - alert: KeystoneCompactionOverdue
         expr: keystone_compaction_overdue == 1
         for: 1h

@@ -46,6 +46,9 @@ func (a *API) health(x *engine.Exchange) error {
 		Status: "healthy", Version: a.Version, Node: a.Node,
 		Role: a.Cluster.Role(), Leader: a.Cluster.Leader(), AppliedIndex: a.Cluster.Applied(),
 	}
+	if member, knows := a.Cluster.(interface{ AwaitsVote() bool }); knows { // a released interface can't gain methods
+		health.AwaitsVote = member.AwaitsVote()
+	}
 	refusal := iam.Unavailable(time.Second, "This node knows of no leader: the cluster is starting up, is electing a leader, or has lost "+
 		"the majority of its nodes.")
 	trouble := a.Cluster.Trouble()

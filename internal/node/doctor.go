@@ -27,6 +27,9 @@ func (n *Node) localFacts() doctor.Local {
 	facts.Hashing = n.hashingConditions
 	facts.MetricsAccess = n.metricsAccess
 	facts.TryPublicURL = n.tryPublicURL
+	facts.OnlyNodeAt = func(publicURL string, nodes []api.Node) string {
+		return OnlyNodeAt(context.Background(), publicURL, nodes, c.Name)
+	}
 	facts.UntoldLogouts = n.outbox.Untold
 	if !c.TLS.Enabled() {
 		at, ok := n.http.Addr().(*net.TCPAddr)

@@ -84,7 +84,7 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 	}
 	if kept != "" && remedy == cluster.Rejoin { // alerts match this text, which is true of no other remedy
 		c.Logger.Error("this node found damaged data, set it aside, and copies the data from the other nodes as soon as they have a leader: check its disk",
-			"error", damage, "kept", kept, "detail", "The repair is automatic, but this node's disk may be failing. The damaged files are in the folder named in the field 'kept'.")
+			"error", damage, "kept", kept, "detail", rejoinDetail(damage))
 	} else if kept != "" {
 		c.Logger.Error("this node found damaged data and set it aside. "+remedyText[remedy]+". Check this node's disk", "error", damage, "kept", kept)
 	}
@@ -93,6 +93,14 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 		return startHealing(ctx, c, err)
 	}
 	return n, err
+}
+
+func rejoinDetail(damage error) string {
+	if cluster.IsDivergence(damage) {
+		return "The cause is a machine that went back to an older copy of its disk, so the cluster may have lost confirmed changes, such as revocations. " +
+			"Keep the folder named in the field 'kept', which may be their only record, and run keystone doctor."
+	}
+	return "The repair is automatic, but this node's disk may be failing. The damaged files are in the folder named in the field 'kept'."
 }
 
 var remedyText = map[cluster.Remedy]string{

@@ -22,6 +22,9 @@ const (
 	ownNameTimeout = 500 * time.Millisecond
 )
 
+// ownNameInHostsFile is the address that Debian gives a machine's own name.
+var ownNameInHostsFile = net.IPv4(127, 0, 1, 1)
+
 // tryPublicURL checks that the public URL leads to a ready member. If there is a shared address, it connects to no other.
 func (n *Node) tryPublicURL(publicURL, shared string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), publicURLTimeout)
@@ -56,8 +59,7 @@ func (n *Node) trySingleMachineURL(request *http.Request) (err error) {
 	defer cancel()
 	addresses, _ := net.DefaultResolver.LookupIP(ctx, "ip", request.URL.Hostname())
 	for _, ip := range addresses {
-		isOwnNameInHostsFile := ip.Equal(net.IPv4(127, 0, 1, 1)) // as Debian writes it
-		if isOwnNameInHostsFile || (!ip.IsPrivate() && !ip.IsLoopback()) {
+		if ip.Equal(ownNameInHostsFile) || (!ip.IsPrivate() && !ip.IsLoopback()) {
 			return nil
 		}
 		if err = n.requestHealthAt(request, ip.String(), n.server.HasTrustedProxies()); err == nil {

@@ -63,7 +63,7 @@ func statusOf(s cluster.Status) api.Cluster {
 			AppliedIndex: n.Applied, Lag: n.Lag, StateHash: n.Hash, StateHashIndex: n.HashIndex, Agrees: n.Agrees, Secrets: n.Secrets, OtherSettings: n.OtherSettings, Trouble: n.Trouble,
 			HasLease: n.HasLease, DiskFree: n.DiskFree, DamagedCopies: n.DamagedCopies, HoldCommands: n.HoldCommands, Callers: n.Callers, LDAPURLs: n.LDAPURLs,
 			CertificateName: n.CertificateName, CertificateSHA256: n.CertificateSHA256, DiskEncryption: n.DiskEncryption, Compaction: n.Compaction,
-			SharedAddress: n.Machine.SharedAddress, LocalTime: n.Machine.LocalTime,
+			SharedAddress: n.Machine.SharedAddress, LocalTime: n.Machine.LocalTime, LostChanges: n.LostChanges,
 		}
 		for _, slow := range n.SlowCallers {
 			node.SlowCallers = append(node.SlowCallers, api.SlowCaller(slow))

@@ -262,3 +262,14 @@ func TestTooLittleSpace(t *testing.T) {
 	}
 	awaitStatus(t, n, func(c api.Compaction) bool { return c.State == api.CompactionFailed && c.Overdue && c.LastAt == nil })
 }
+
+func TestScheduleKeepsLostChanges(t *testing.T) {
+	t.Parallel()
+	const lost = "damaged-20260101T000000.000Z"
+	c, n := startWeekly(t)
+	setAside(t, n, lost)
+	check(t, os.WriteFile(filepath.Join(n.Dir, lost, "lost-changes"), nil, 0o600))
+	restartOnDay(t, c, 1)
+	confirmDate(t, n, restartOnDay(t, c, 20))
+	awaitStatus(t, n, func(c api.Compaction) bool { return slices.Equal(c.Copies, []string{lost, "migrating-20.db"}) })
+}

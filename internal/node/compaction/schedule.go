@@ -142,7 +142,9 @@ func (s *Service) noteTimes(now iam.Time, applied uint64) error {
 	}
 	before, copies := s.record.Load(), map[string]iam.Time{}
 	for _, name := range s.Copies() {
-		copies[name] = dated(before.Copies[name])
+		if !cluster.HoldsLostChanges(filepath.Join(s.Folder, name)) { // such a copy never ages
+			copies[name] = dated(before.Copies[name])
+		}
 	}
 	if dated(before.Since) == before.Since && maps.Equal(copies, before.Copies) {
 		return nil

@@ -74,6 +74,8 @@ type Local struct {
 	TryPublicURL func(publicURL, shared string) error
 	// MetricsAccess asks all nodes, and may be nil.
 	MetricsAccess func() []MetricsAccess
+	// OnlyNodeAt names the node to whose machine alone the public URL leads, or returns "". It may be nil.
+	OnlyNodeAt func(publicURL string, nodes []api.Node) string
 	// Listeners asks all nodes, and may be nil.
 	Listeners func() api.ClusterListeners
 	// RADIUSDrops returns by reason the addresses whose packets were dropped lately. It asks all nodes, and may be nil.
@@ -117,6 +119,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkSlowCallers(cluster.Nodes)
 	e.checkSharedAddress(cluster)
 	e.checkSingleMachineURL(cluster)
+	e.checkURLOnOneMachine(cluster.Nodes)
 	e.checkMajority(cluster.Nodes)
 	e.checkClock()
 	e.checkSettings()

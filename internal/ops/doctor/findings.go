@@ -154,7 +154,7 @@ var warningTexts = []text{
 	{noRedundancy, warning, "The cluster has too few voting nodes (%d), so it stops if one node fails.", "Run three nodes. If you want fewer, add no_redundancy to KEYSTONE_IGNORE_FINDINGS.", "keystone cluster join-command", "run/nodes.html"},
 	{diskLow, warning, "Nodes with less than 1 GB of free disk space: %d.", "Free up disk space, or keep fewer audit log entries.", showStatus, "run/size.html"},
 	{
-		damagedCopies, warning, "Nodes that found damaged data and set it aside: %d.", "Check the disks of these nodes. When all nodes are ready, delete the damaged-* folders in each node's data folder.",
+		damagedCopies, warning, "Nodes that found damaged data and set it aside: %d.", "Check the disks of these nodes. When all nodes are ready, delete the damaged copies that the command below lists.",
 		showStatus, "run/recover.html",
 	},
 	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work only after all nodes run the new version.", showStatus, "run/upgrade.html"},
@@ -211,6 +211,7 @@ var nextTexts = []text{
 	{noApplication, next, "No application uses Keystone yet.", "Register your first application.", "keystone client create ID --kind web --name NAME --redirect-uri URL", pageApplication},
 	{noPeople, next, "Only administrators have accounts.", "Add people, import them, or connect a directory.", "keystone user create --username NAME --email ADDRESS", "people/add.html"},
 	addressesUnverifiedText,
+	publicURLOnOneText,
 	httpsRootChangedText, personalKeysEndingText, devicePasswordsEndingText,
 	{
 		backupUnscheduled, next, "This node makes no scheduled backups.",

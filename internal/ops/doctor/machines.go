@@ -15,6 +15,8 @@ const (
 	failoverBroken    code = "failover_broken"
 	failoverOutdated  code = "failover_outdated"
 	publicURLFails    code = "public_url_unreachable"
+	publicURLOnOne    code = "public_url_on_one_machine"
+	changesLost       code = "changes_lost"
 	localTimeBroken   code = "local_time_broken"
 	localTimeMissing  code = "local_time_missing"
 	deviceTimeBroken  code = "local_time_port_taken"
@@ -34,7 +36,20 @@ var criticalOnMachines = []text{
 	},
 }
 
+// publicURLOnOneText is no warning, so that keystone doctor --strict passes where an operator has chosen this.
+var publicURLOnOneText = text{
+	publicURLOnOne, next, "The public URL leads only to the machine of the node %q. If that machine fails, clients can't reach the other nodes.",
+	"Run this command on each machine, and point the URL's host name to the shared address. If your network doesn't allow that, use a load balancer.",
+	"keystone init --shared-address ADDRESS", pageSharedAddress,
+}
+
 var warningsOnMachines = []text{
+	{
+		changesLost, warning, "A machine went back to an older copy of its disk, so the cluster may have lost confirmed changes, such as revocations. " +
+			"%d {node has|nodes have} set aside the only record of them.",
+		"Keep the folders that the command below names. Look up the lost changes in them as the manual describes, and make those changes again. Only then delete the folders.",
+		showStatus, "run/recover.html#a-machine-was-rolled-back",
+	},
 	{
 		failoverBroken, warning, "The shared address may not survive the failure of a machine. %s",
 		"Check the machine's network cable, firewall and keepalived, and set the shared address up again there.",
@@ -107,6 +122,17 @@ func (e *examination) checkSharedAddress(cluster api.Cluster) {
 		if err := e.local.TryPublicURL(e.settings.URL, address); err != nil {
 			e.report(publicURLFails, err)
 		}
+	}
+}
+
+// checkURLOnOneMachine runs after checkSharedAddress, which may have said more.
+func (e *examination) checkURLOnOneMachine(nodes []api.Node) {
+	_, isReported := e.found[publicURLFails]
+	if isReported || len(nodes) < 2 || e.local.OnlyNodeAt == nil {
+		return
+	}
+	if name := e.local.OnlyNodeAt(e.settings.URL, nodes); name != "" {
+		e.report(publicURLOnOne, name)
 	}
 }
 

@@ -45,7 +45,8 @@ func (e *examination) checkNodes(nodes []api.Node) {
 		nodeTrouble:     func(n api.Node) bool { return n.Trouble != "" },
 		stateDiffers:    func(n api.Node) bool { return n.Agrees != nil && !*n.Agrees },
 		diskLow:         func(n api.Node) bool { return n.DiskFree > 0 && n.DiskFree < lowDisk },
-		damagedCopies:   func(n api.Node) bool { return len(n.DamagedCopies) > 0 },
+		damagedCopies:   func(n api.Node) bool { return len(n.DamagedCopies) > len(n.LostChanges) },
+		changesLost:     func(n api.Node) bool { return len(n.LostChanges) > 0 },
 		compactOverdue:  func(n api.Node) bool { return n.Compaction != nil && n.Compaction.Overdue },
 		settingsIgnored: func(n api.Node) bool { return len(n.OtherSettings) > 0 },
 	} {

@@ -30,7 +30,7 @@ type fields struct {
 var (
 	statusFields = fields{
 		safe: `cluster_id leader nodes name id address http role state version state_hash disk_encryption other_settings started_at down_since
-			clock damaged_copies compaction last_at copies epoch raised_at unconfirmed_date from to shared_address local_time slowdown`,
+			clock damaged_copies lost_changes compaction last_at copies epoch raised_at unconfirmed_date from to shared_address local_time slowdown`,
 		prose:    "trouble error problem device_problem",
 		personal: "reason certificate_name ldap_urls",
 	}
