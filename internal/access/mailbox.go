@@ -64,7 +64,8 @@ func MailResetIsHeld(r *store.Reader, u iam.User) bool {
 // ShutOutWithProvider tells whether a user lost their access when an identity provider was disabled or deleted. Their mailbox must not
 // give it back. That leaves out somebody whose connected accounts were removed together with the password, as by a MailboxClaim.
 func ShutOutWithProvider(r *store.Reader, u iam.User) bool {
-	wentWithPassword := len(r.LinksOf(u.ID)) == 0 && u.PasswordChangedAt > max(u.CreatedAt, u.LastLogin)
+	passwordEnded := u.PasswordChangedAt > u.CreatedAt || r.RuleMarks(u.ID).PasswordRemovedAt != 0
+	wentWithPassword := len(r.LinksOf(u.ID)) == 0 && passwordEnded && u.PasswordChangedAt >= u.LastLogin
 	return lostEveryProvider(r, u) && !wentWithPassword
 }
 
