@@ -1,6 +1,8 @@
 // Package simulation runs whole nodes in virtual time, while their disks, networks, clocks, logs and state machines fail, and
-// while an operator transfers the leadership, compacts the data and changes the members. It checks that:
+// while an operator transfers the leadership, compacts the data, and adds, moves, replaces and rolls back machines. It checks that:
 //
+//   - a node's stored term never falls,
+//   - a change is on the disks of a majority when it is confirmed,
 //   - no confirmed change is lost,
 //   - no node accepts a revoked or expired token or LDAP password, and
 //   - a healthy majority serves within 15 seconds, and for as long as the fault lasts.

@@ -38,6 +38,8 @@ var (
 	slowDisk     = fault{"slow disk", broken(hardware{writeTime: 6 * time.Second}), true}
 	hungDisk     = fault{"hung disk", broken(hardware{writeTime: day}), true}
 	frozenState  = fault{"frozen state machine", broken(hardware{applyTime: day}), true}
+	erraticDisk  = fault{"erratic disk", broken(hardware{longestStall: 3 * time.Second}), true}
+	isolated     = fault{"isolated", blocking(func(simnet.Path, string) bool { return true }), true}
 	noInbound    = fault{"no inbound connections", blocking(func(p simnet.Path, host string) bool { return p.Dialer != "" && p.Dialer != host }), true}
 	noOutbound   = fault{"no outbound connections", blocking(func(p simnet.Path, host string) bool { return p.Dialer == host }), true}
 )
@@ -45,7 +47,7 @@ var (
 var faults = []fault{
 	sluggishDisk, slowDisk, hungDisk, noInbound, noOutbound, frozenState,
 	{"full disk", broken(hardware{diskFull: true}), true},
-	{"isolated", blocking(func(simnet.Path, string) bool { return true }), true},
+	isolated,
 	{"sends nothing", blocking(func(p simnet.Path, host string) bool { return p.From == host }), true},
 	{"receives nothing", blocking(func(p simnet.Path, host string) bool { return p.To == host }), true},
 	{"stopped", func(m *machine) { m.Stop() }, true},

@@ -25,7 +25,7 @@ func (m *machine) createWiki() error {
 func (m *machine) binds(name, password string) (bool, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), clientTimeout)
 	defer cancel()
-	socket, err := m.dialLDAP(ctx, m.host+ldapsPort)
+	socket, err := m.dialLDAP(ctx, m.frontHost+ldapsPort)
 	if err != nil {
 		return false, err
 	}

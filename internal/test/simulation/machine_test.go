@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -29,6 +30,7 @@ import (
 const (
 	clientHost    = "192.0.2.100" // where requests come from; no fault cuts it off
 	clientTimeout = 6 * time.Second
+	clusterPort   = ":7400"
 	ldapsPort     = ":636"
 )
 
@@ -36,21 +38,29 @@ const (
 type machine struct {
 	*testcluster.Node
 	world            *world
-	host             string
+	host             string // in the network of the nodes
+	frontHost        string // in the network of the clients
 	public, operator endpoint
 	dialLDAP         dialer
 	log              *logqueue.Queue
 	logBlocked       atomic.Pointer[chan struct{}] // closed by unblockLog
+	unplugged        atomic.Bool                   // clients can't connect
+	mayLackVote      atomic.Bool                   // the operator may have taken its vote, or its disk
+	mayDiverge       atomic.Bool                   // after a rollback, it may have to give up its data
+	files            sync.Mutex                    // held while the data folder is exchanged
 
 	mu       sync.Mutex
 	hardware hardware
-	since    time.Time     // when hardware was set
-	changed  chan struct{} // closed and replaced when it is set again
+	since    time.Time         // when hardware was set
+	changed  chan struct{}     // closed and replaced when it is set again
+	random   *rand.Rand        // draws the time of each write; nil: it is exactly writeTime
+	terms    map[string]uint64 // by node ID, see checkTerm
 }
 
 // hardware is what is wrong with a machine. The zero value is a healthy one.
 type hardware struct {
 	writeTime       time.Duration
+	longestStall    time.Duration // some writes take up to this much longer
 	diskFull        bool
 	applyTime       time.Duration // for each step of the state machine
 	leaderApplyTime time.Duration // the same, but only while the node leads
@@ -71,12 +81,28 @@ func (m *machine) now() iam.Time {
 	return iam.Now().Add(m.hardware.clockOffset + time.Duration(m.hardware.clockDrift*float64(time.Since(m.since))))
 }
 
+// drawWriteTime lets a later write overtake an earlier one. The caller holds m.mu.
+func (m *machine) drawWriteTime() time.Duration {
+	h := m.hardware
+	if m.random == nil {
+		return h.writeTime
+	}
+	spread := 2*time.Millisecond + h.writeTime/2
+	if m.random.IntN(2) == 0 {
+		spread += h.longestStall
+	}
+	return h.writeTime + upTo(m.random, spread)
+}
+
 func (m *machine) diskFault() error {
+	m.checkTerm()
+	defer m.checkTerm()
 	m.mu.Lock()
 	h, changed := m.hardware, m.changed
+	writeTime := m.drawWriteTime()
 	m.mu.Unlock()
 	select {
-	case <-time.After(h.writeTime):
+	case <-time.After(writeTime):
 	case <-changed:
 	}
 	if h.diskFull {
@@ -109,17 +135,49 @@ func (m *machine) unblockLog() {
 	}
 }
 
-// asksForRestart tells whether the node has failed in a way after which keystone serve restarts it.
-func (m *machine) asksForRestart() bool {
+// Stop lets go of the writes and steps that hang, which would end with a real node's process.
+func (m *machine) Stop() {
+	m.mu.Lock()
+	before := m.hardware
+	m.mu.Unlock()
+	m.set(hardware{diskFull: before.diskFull, clockOffset: before.clockOffset})
+	m.Node.Stop()
+	m.set(before)
+}
+
+// supervise does what keystone serve does with a node that has failed.
+func (m *machine) supervise() {
 	select {
 	case err := <-m.Running().Failed():
-		if !errors.Is(err, cluster.ErrStuck) {
+		m.world.note("RESTART of %s: %v", m.Name, err)
+		switch {
+		case errors.Is(err, cluster.ErrStuck):
+			m.world.restarts++
+			m.Stop()
+			m.Start()
+		case cluster.IsDivergence(err) && m.mayDiverge.Load():
+			m.Heal()
+		default:
 			m.world.must(err)
 		}
-		return true
 	default:
-		return false
 	}
+}
+
+func (m *machine) fatal(err error) {
+	if !cluster.IsFormerMember(err) || !m.mayDiverge.Load() {
+		m.world.errorf("%s stopped: %v", m.Name, err)
+	}
+}
+
+// loseDisk empties the disk of a stopped machine.
+func (m *machine) loseDisk() {
+	m.mayLackVote.Store(true)
+	m.world.disksLost.Add(1)
+	m.world.must(os.RemoveAll(m.Dir))
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	clear(m.terms)
 }
 
 // cutPower stops the machines at one moment. Their files stay as they were then, and nobody hears what they send while they stop.
@@ -133,9 +191,11 @@ func (w *world) cutPower(machines ...*machine) {
 	}
 	for _, m := range machines {
 		m.Stop()
-		w.must(os.RemoveAll(m.Dir))
-		w.must(os.Rename(m.Dir+".cut", m.Dir))
-		w.network.Reset(m.host, node.Socket(m.Dir))
+		m.files.Lock()
+		err := errors.Join(os.RemoveAll(m.Dir), os.Rename(m.Dir+".cut", m.Dir))
+		m.files.Unlock()
+		w.must(err)
+		w.network.Reset(m.host, m.frontHost, node.Socket(m.Dir))
 	}
 }
 
@@ -144,15 +204,22 @@ type endpoint struct{ client *http.Client }
 
 type dialer = func(ctx context.Context, address string) (net.Conn, error)
 
+func (m *machine) dialAsClient(ctx context.Context, address string) (net.Conn, error) {
+	if m.unplugged.Load() {
+		return nil, syscall.EHOSTUNREACH
+	}
+	return m.world.network.Dialer(clientHost)(ctx, address)
+}
+
 // tlsDialer connects a client to one server.
-func (w *world) tlsDialer(ca *testca.CA) dialer {
+func (m *machine) tlsDialer(ca *testca.CA) dialer {
 	issued := time.Now()
 	config := &tls.Config{ // TLS 1.2 resumes a session without a key exchange, which would be most of the work of a bind
 		RootCAs: ca.Pool, ServerName: "localhost", Time: func() time.Time { return issued },
 		MaxVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(1),
 	}
 	return func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := w.network.Dialer(clientHost)(ctx, address)
+		conn, err := m.dialAsClient(ctx, address)
 		if err != nil {
 			return nil, err
 		}

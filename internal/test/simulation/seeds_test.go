@@ -13,26 +13,76 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed")
-	seedCount = flag.Uint64("seeds", 5, "how many seeds to run")
+	seedCount = flag.Uint64("seeds", 20, "how many seeds to run")
 )
 
-const faultsPerSeed = 4
+const (
+	singleFaults      = 2 // in each seed
+	overlappingFaults = 6
+)
 
 func TestSeeds(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			simulate(t, []int{1, 3, 3, 3, 5}[seed%5], func(w *world) {
-				for range faultsPerSeed {
-					time.Sleep(time.Duration(random.Int64N(int64(2 * time.Second))))
-					w.randomFault(random)
-					w.repair()
-					w.within(recovery, "all nodes vote", w.promoteAll)
-					w.within(failover, "all nodes serve", func() error { return w.serving(w.machines, 0) })
-				}
-			}, frequentSnapshots)
+			simulate(t, []int{1, 3, 3, 3, 5}[seed%5], func(w *world) { w.runSeed(random) }, frequentSnapshots)
 		})
 	}
+}
+
+func (w *world) runSeed(random *rand.Rand) {
+	for _, m := range slices.Concat(w.machines, w.spares) {
+		m.mu.Lock()
+		m.random = rand.New(rand.NewPCG(random.Uint64(), 0))
+		m.mu.Unlock()
+	}
+	early := w.takeSnapshot()
+	steps := slices.Repeat([]func(*rand.Rand){w.randomFault}, singleFaults)
+	steps = append(steps, w.overlapFaults, func(random *rand.Rand) { w.randomProcedure(random, early) })
+	later := steps[1:] // a single node gets one fault before it grows
+	random.Shuffle(len(later), func(i, j int) { later[i], later[j] = later[j], later[i] })
+	for _, step := range steps {
+		time.Sleep(upTo(random, 2*time.Second))
+		step(random)
+		w.settle()
+		if len(w.machines) == 1 {
+			w.grow()
+		}
+	}
+}
+
+func upTo(random *rand.Rand, limit time.Duration) time.Duration {
+	return time.Duration(random.Int64N(int64(limit)))
+}
+
+// survivable are the faults from which a cluster recovers even if they hit all nodes.
+func survivable() []fault {
+	return slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return !f.alone })
+}
+
+// overlapFaults begins each fault while the cluster still struggles with the earlier ones. The nodes only have to stay safe.
+func (w *world) overlapFaults(random *rand.Rand) {
+	for range 1 + random.IntN(len(w.machines)) {
+		w.inflict(erraticDisk, pick(random, w.machines))
+	}
+	defer w.keepTransferring()()
+	for range overlappingFaults {
+		time.Sleep(upTo(random, 4*time.Second))
+		m := pick(random, w.machines)
+		if random.IntN(2) == 0 {
+			w.note("RECONNECT")
+			w.reconnect()
+		}
+		switch {
+		case m.Running() == nil:
+			m.Start()
+		case random.IntN(3) != 0:
+			w.inflict(pick(random, survivable()), m)
+		default:
+			w.inflict(isolated, m)
+		}
+	}
+	time.Sleep(upTo(random, 4*time.Second))
 }
 
 func pick[T any](random *rand.Rand, from []T) T { return from[random.IntN(len(from))] }
@@ -53,7 +103,7 @@ func (w *world) randomFault(random *rand.Rand) {
 	case kind == 1 || len(machines) == 1: // no healthy majority is left, so the nodes only have to stay safe
 		defer w.startOperations(random, machines[0])()
 		for _, m := range machines[:len(machines)/2+1] {
-			w.inflict(pick(random, slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return !f.alone })), m)
+			w.inflict(pick(random, survivable()), m)
 		}
 		time.Sleep(failover)
 	case kind == 2:

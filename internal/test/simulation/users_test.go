@@ -58,8 +58,13 @@ func (l *ledger) dead(count int) []deadCredential {
 	return slices.Concat(l.revoked[max(0, len(l.revoked)-count):], expired[max(0, len(expired)-count):])
 }
 
+func (w *world) newUsername(m *machine) string {
+	return fmt.Sprintf("%s-%d", m.Name, w.lastUser.Add(1))
+}
+
 func (w *world) createUser(m *machine, name string, expires *time.Time) error {
-	err := m.operator.post(base+"/admin/users", "", api.CreateUserRequest{Username: name, Email: name + "@example.org", Password: testcluster.Password, ExpiresAt: expires}, nil)
+	request := api.CreateUserRequest{Username: name, Email: name + "@example.org", Password: testcluster.Password, ExpiresAt: expires}
+	err := w.writeDurably(request.Email, func() error { return m.operator.post(base+"/admin/users", "", request, nil) })
 	if err == nil {
 		record(&w.ledger, &w.ledger.users, name)
 	}
@@ -121,7 +126,8 @@ func (w *world) work(m *machine, round int) error {
 	if err := w.checkRefuses(m, w.ledger.dead(1)...); err != nil {
 		return err
 	}
-	switch name := fmt.Sprintf("%s-%d", m.Name, round); round % 4 {
+	name := w.newUsername(m)
+	switch round % 4 {
 	case 0:
 		token, err := m.signIn()
 		if err == nil {

@@ -32,6 +32,10 @@ type world struct {
 	network   *simnet.Network
 	cluster   *testcluster.Cluster
 	machines  []*machine
+	spares    []*machine // which a single node can grow by
+	vacated   string     // a host address that no machine has
+	disksLost atomic.Int64
+	lastUser  atomic.Int64 // the number in the latest username
 	cuts      []func(simnet.Path) bool
 	ledger    ledger
 	stopUsers func()
@@ -48,9 +52,9 @@ func simulate(t *testing.T, size int, scenario func(*world), changes ...func(*no
 	t.Helper()
 	need.FullRun(t, "starts a cluster")
 	simnet.Run(t, func(t *testing.T, network *simnet.Network) {
-		w := &world{t: t, network: network}
+		w := &world{t: t, network: network, vacated: "192.0.2.50"}
 		w.build(size)
-		for _, m := range w.machines {
+		for _, m := range slices.Concat(w.machines, w.spares) {
 			for _, change := range changes {
 				m.Configure(change)
 			}
@@ -61,7 +65,7 @@ func simulate(t *testing.T, size int, scenario func(*world), changes ...func(*no
 		w.within(failover, "an LDAP client can be created", w.machines[0].createWiki)
 		w.must(w.bindAndLockDown(w.machines[0], "grace"))
 		w.stopUsers = w.startUsers()
-		defer w.stopUsers()
+		defer func() { w.stopUsers() }()
 		scenario(w)
 		w.repair()
 		w.stopUsers()
@@ -75,33 +79,42 @@ func simulate(t *testing.T, size int, scenario func(*world), changes ...func(*no
 
 func (w *world) build(size int) {
 	var peers []cluster.Peer
-	for i := range size {
-		m := &machine{world: w, host: fmt.Sprint("192.0.2.", i+1), changed: make(chan struct{})}
+	for i := range max(size, 3) {
+		m := &machine{
+			world:     w,
+			host:      fmt.Sprint("192.0.2.", i+1),
+			frontHost: fmt.Sprint("198.51.100.", i+1),
+			changed:   make(chan struct{}),
+			terms:     map[string]uint64{},
+		}
 		w.machines = append(w.machines, m)
-		peers = append(peers, cluster.Peer{Name: fmt.Sprint("node-", i+1), Address: m.host + ":7400"})
+		peers = append(peers, cluster.Peer{Name: fmt.Sprint("node-", i+1), Address: m.host + clusterPort})
 	}
 	ca, certs := testca.New(w.t), w.t.TempDir() // without a certificate, each cluster would generate RSA keys for LDAP
 	ca.Issue(certs, 5000*day)
-	w.cluster = testcluster.Prepare(w.t, size, func(*node.Config) {})
+	w.cluster = testcluster.Prepare(w.t, len(peers), func(*node.Config) {})
 	for i, m := range w.machines {
 		m.Node = w.cluster.Nodes[i]
 		m.log = &logqueue.Queue{To: m}
 		m.Configure(func(c *node.Config) {
-			if size > 1 {
-				c.Bind, c.Initial = peers[i].Address, peers
+			c.Bind, c.Initial = peers[i].Address, peers[:size]
+			if size == 1 {
+				c.Initial = nil
 			}
-			c.HTTP, c.Timings, c.Consult = m.host+":8000", cluster.Timings{}, 0
+			c.Fatal = m.fatal
+			c.HTTP, c.Timings, c.Consult = m.frontHost+":8000", cluster.Timings{}, 0
 			c.TLS.CertFile, c.TLS.KeyFile = filepath.Join(certs, "tls.crt"), filepath.Join(certs, "tls.key")
-			c.Protocols.LDAPS = m.host + ldapsPort
+			c.Protocols.LDAPS = m.frontHost + ldapsPort
 			c.Listen, c.ListenPacket, c.Dial = w.network.Listen, w.network.ListenPacket, w.network.Dialer(m.host)
 			c.Clock, c.Now, c.DiskFault = simnet.Uptime, m.now, m.diskFault
 			c.Committed = m.delayApply
 			c.Settings.AccessSeconds = int64(tokenLife.Seconds())
 			c.Logger = slog.New(slog.NewTextHandler(m.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		})
-		m.public, m.dialLDAP = newEndpoint(w.tlsDialer(ca), m.Config().HTTP), w.tlsDialer(ca)
-		m.operator = newEndpoint(w.network.Dialer(clientHost), node.Socket(m.Dir))
+		m.public, m.dialLDAP = newEndpoint(m.tlsDialer(ca), m.Config().HTTP), m.tlsDialer(ca)
+		m.operator = newEndpoint(m.dialAsClient, node.Socket(m.Dir))
 	}
+	w.machines, w.spares = w.machines[:size], w.machines[size:]
 }
 
 // Write adds a line of the node's log to the history.
@@ -176,7 +189,7 @@ func (w *world) setPowerless(machines []*machine) {
 	cuts := w.cuts
 	var silent []string
 	for _, m := range machines {
-		silent = append(silent, m.host, node.Socket(m.Dir))
+		silent = append(silent, m.host, m.frontHost, node.Socket(m.Dir))
 	}
 	w.network.Block(func(p simnet.Path) bool {
 		isCut := p.Dialer != clientHost && slices.ContainsFunc(cuts, func(rule func(simnet.Path) bool) bool { return rule(p) })
@@ -184,12 +197,24 @@ func (w *world) setPowerless(machines []*machine) {
 	})
 }
 
+func (w *world) reconnect() {
+	w.cuts = nil
+	w.network.Block(nil)
+}
+
+// settle repairs everything, and gives every node its vote back.
+func (w *world) settle() {
+	w.t.Helper()
+	w.repair()
+	w.within(recovery, "all nodes vote", w.promoteAll)
+	w.within(failover, "all nodes serve", func() error { return w.serving(w.machines, 0) })
+}
+
 // repair ends all faults, and waits until every node is healthy.
 func (w *world) repair() {
 	w.t.Helper()
 	w.note("REPAIR")
-	w.cuts = nil
-	w.network.Block(nil)
+	w.reconnect()
 	for _, m := range w.machines {
 		m.unblockLog()
 		if m.set(hardware{}); m.Running() == nil {
@@ -198,12 +223,9 @@ func (w *world) repair() {
 	}
 	w.within(recovery, "all nodes are healthy", func() error {
 		for _, m := range w.machines {
-			if m.asksForRestart() {
-				w.note("RESTART of %s", m.Name)
-				w.restarts++
-				m.Stop()
-				m.Start()
-			}
+			m.supervise()
+		}
+		for _, m := range w.machines {
 			if err := cmp.Or(m.Running().Cluster().Impairment(), m.ready()); err != nil {
 				return fmt.Errorf("%s: %w", m.Name, err)
 			}

@@ -265,6 +265,18 @@ func (n *Node) Stop() {
 	}
 }
 
+// Heal does what keystone serve does with a node that has failed because of damage.
+func (n *Node) Heal() {
+	n.t.Helper()
+	healed, err := n.Running().Heal(context.Background())
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.run = healed
+	if err != nil {
+		n.t.Fatalf("%s: %v", n.Name, err)
+	}
+}
+
 // Running returns the node itself, or nil while it is stopped.
 func (n *Node) Running() *node.Node {
 	n.mu.Lock()
