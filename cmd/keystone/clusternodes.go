@@ -34,7 +34,7 @@ func clusterPromoteCommand() *cobra.Command {
 		Use:   "promote NAME",
 		Short: "Make a demoted node a voter again",
 		Long: `Makes a demoted node a voter again. New nodes don't need this command: they become voters automatically after they have
-kept up with the leader for ten seconds. The command is refused if the node is down, is too far behind the leader, or
+caught up with the leader. The command is refused if the node is down, is too far behind the leader, or
 was started with --non-voter.`,
 		Example: `  keystone cluster promote b`,
 	}, "", "%s votes", "The node %q is now a voter.", (*client.Client).PromoteNode)
