@@ -64,7 +64,8 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 			</header>
 			<div className="body stack">
 				{node.trouble && <Note tone="warn">{node.trouble}</Note>}
-				{node.damaged_copies && <Note tone="warn">This node found damaged data. Check the node's disk. The node has moved the damaged files to {node.damaged_copies.join(", ")} in its data folder. Wait until all nodes are ready, and then delete the damaged files.</Note>}
+				{node.lost_changes && <Note tone="warn">A machine was rolled back, so the cluster may have lost changes that this node had. Keep {node.lost_changes.join(", ")} in its data folder.</Note>}
+				{damagedCopiesOf(node).length > 0 && <Note tone="warn">This node found damaged data. Check the node's disk. The node has moved the damaged files to {damagedCopiesOf(node).join(", ")} in its data folder. Wait until all nodes are ready, and then delete the damaged files.</Note>}
 				<Facts
 					facts={[
 						["API", node.http],
@@ -206,3 +207,5 @@ function RevokeAll({ cluster }: { cluster: Cluster }) {
 		</section>
 	);
 }
+
+const damagedCopiesOf = (node: Schemas["Node"]) => node.damaged_copies?.filter((name) => !node.lost_changes?.includes(name)) ?? [];

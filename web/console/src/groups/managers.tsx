@@ -13,7 +13,7 @@ import { Card } from "../ui/page";
 import { Picker } from "../ui/picker";
 import { Loaded, Note, Receipt } from "../ui/state";
 import { counted, exactly, localTime } from "../ui/time";
-import { Lifetime, PrintButton, QRCode, TypedCode } from "../users/links";
+import { Lifetime, PrintButton, QRCode, Sheet, TypedCode } from "../users/links";
 import type { Group } from "./group";
 
 type Invitation = Schemas["GroupInvitation"];
@@ -140,13 +140,7 @@ function Issued({ invitation }: { invitation: Invitation }) {
 			<QRCode svg={invitation.qr_svg} />
 			<div className="buttons">
 				<PrintButton>
-					<article>
-						<h1>Invitation to {invitation.groups.join(", ")}</h1>
-						<p>Scan the QR code, or open the link. {termsOf(invitation)}</p>
-						<QRCode svg={invitation.qr_svg} />
-						<code>{invitation.url}</code>
-						<TypedCode of={invitation} />
-					</article>
+					<Sheet of={invitation} />
 				</PrintButton>
 			</div>
 		</Note>

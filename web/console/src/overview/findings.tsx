@@ -27,6 +27,8 @@ const places: Record<string, [label: string, path: string]> = {
 	client_registration_open: setting("KEYSTONE_CLIENT_REGISTRATION"),
 	clients_without_secret: thisSite,
 	damaged_data: cluster,
+	changes_lost: cluster,
+	public_url_on_one_machine: cluster,
 	device_passwords_suspended: ["Review the device passwords", "/backups"],
 	disk_low: cluster,
 	emails_unsent: ["See the people", "/users"],

@@ -79,8 +79,8 @@ export const setPasswordAction = (user: User): Action => ({
 	),
 	run: async (entered) => {
 		const body = { new_password: entered.secret("new_password") || undefined, must_change_password: entered.checked("must_change_password") };
-		const { temporary_password: made, effective } = await must(call.POST("/api/v1/admin/users/{id}/reset-password", { params: { path: { id: user.id } }, body }));
-		return made ? (
+		const { temporary_password: made, effective, warning } = await must(call.POST("/api/v1/admin/users/{id}/reset-password", { params: { path: { id: user.id } }, body }));
+		const result = made ? (
 			<Note tone="good">
 				<p>
 					The new password of {nameOf(user)} is shown only now. {effective && confirmation(effective)}
@@ -90,6 +90,12 @@ export const setPasswordAction = (user: User): Action => ({
 			</Note>
 		) : (
 			<Receipt effective={effective}>{nameOf(user)} has the new password.</Receipt>
+		);
+		return (
+			<>
+				{result}
+				{warning && <Note tone="warn">{warning}</Note>}
+			</>
 		);
 	},
 });

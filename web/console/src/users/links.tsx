@@ -110,7 +110,14 @@ function DeliveryNote({ link }: { link: Issued }) {
 	}
 }
 
-export function IssuedLink({ link }: { link: Issued }) {
+export const IssuedLink = ({ link }: { link: Issued }) => (
+	<>
+		{link.warning && <Note tone="warn">{link.warning}</Note>}
+		<LinkToPassOn link={link} />
+	</>
+);
+
+function LinkToPassOn({ link }: { link: Issued }) {
 	const { url, user } = link;
 	if (!url) {
 		return <DeliveryNote link={link} />;
@@ -160,19 +167,31 @@ export function QRCode({ svg = "" }: { svg?: string }) {
 
 // Print prints a page for each link.
 function Print({ links }: { links: Issued[] }) {
-	const pages = links.map((link) => (
-		<article key={link.username}>
-			<h1>{titleOf(link)}</h1>
-			<p>
-				For {nameOf(link.user)}. Your username is <strong>{link.username}</strong>.
-			</p>
-			<p>Scan the QR code, or open the link below. The invitation can be used once, until {exactly(link.expires_at)}. Don't show it to anybody else.</p>
+	const pages = links.map((link) => <Sheet key={link.username} of={link} name={nameOf(link.user)} />);
+	return <PrintButton>{pages}</PrintButton>;
+}
+
+type Printable = Pick<Schemas["SetupLink"], "sheet" | "url" | "qr_svg" | "code" | "code_url">;
+
+// Sheet is a printed link in its reader's language. During an upgrade, an older node may answer without the texts.
+export function Sheet({ of: link, name }: { of: Printable; name?: string }) {
+	const { sheet } = link;
+	return (
+		<article lang={sheet?.language} dir={sheet?.direction}>
+			<h1>{sheet?.heading ?? "Your invitation"}</h1>
+			{name && <p>{name}</p>}
+			{sheet?.recipient && <p>{sheet.recipient}</p>}
+			{link.code && (
+				<p>
+					{sheet?.above_code ?? link.code_url} <strong className="typed-code">{link.code}</strong>
+				</p>
+			)}
+			<p>{sheet?.above_link}</p>
 			<QRCode svg={link.qr_svg} />
 			<code>{link.url}</code>
-			<TypedCode of={link} />
+			<p>{sheet?.terms}</p>
 		</article>
-	));
-	return <PrintButton>{pages}</PrintButton>;
+	);
 }
 
 // PrintButton is a button. While it is there, the browser prints its children instead of the console.
