@@ -97,6 +97,7 @@ func printUndoSteps(cmd *cobra.Command, c config.Config, name string) {
 	} else if len(commands) > 0 {
 		step("Repeat the changes of settings that the restore has undone:", append([]string{"keystone health --wait 1m --data " + word(data)}, commands...)...)
 	}
+	step("If you use keystone import sync, restart it now. Until then, the people whom it has disabled since the upgrade are active again.")
 	members := cluster.RecordedMembers(data)
 	if len(members) <= 1 {
 		return

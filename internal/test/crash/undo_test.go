@@ -56,6 +56,9 @@ func TestUpgradeIsUndoneByPrintedSteps(t *testing.T) {
 	if shown := first.shell(old, "keystone settings show ACCESS_TOKEN_EXPIRE_MINUTES --json --data "+first.folder); !regexp.MustCompile(`"value": ?"7"`).MatchString(shown) {
 		t.Errorf("the setting is lost: %s\n%s", shown, printed)
 	}
+	if !strings.Contains(running, "keystone import sync") {
+		t.Errorf("no step restarts a sync, which the restore ends:\n%s", printed)
+	}
 	for _, p := range slices.Delete(slices.Clone(all), holder, holder+1) {
 		p.shell(old, strings.ReplaceAll(commandsIn(elsewhere), first.folder, p.folder))
 		p.start(old)
