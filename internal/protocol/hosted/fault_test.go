@@ -48,7 +48,7 @@ func TestRegistrationSaysWhatIsWrong(t *testing.T) {
 			Form:  url.Values{"username": {c.username}, "email": {c.email}, "password": {c.password}},
 			Count: func(Limit) (func(error), error) { return func(error) {}, nil },
 		}
-		_, faults, err := s.makeAccount(t.Context(), q)
+		_, faults, err := s.makeAccount(t.Context(), q, "")
 		if got := words(faults); got != c.want || err != nil {
 			t.Errorf("%s, %s, %s: %q, %v; want %q", c.username, c.email, c.password, got, err, c.want)
 		}

@@ -24,7 +24,7 @@ func (s *Site) Register(ctx context.Context, q *Request) (*Reply, error) {
 	if !q.isPost() {
 		return s.askNames(q, nil)
 	}
-	user, faults, err := s.makeAccount(ctx, q)
+	user, faults, err := s.makeAccount(ctx, q, s.locale(q))
 	switch {
 	case err != nil:
 		return nil, err
@@ -71,9 +71,9 @@ func (s *Site) askNames(q *Request, faults []pages.Fault) (*Reply, error) {
 func (s *Site) emailOptional() bool { return s.Settings().Registration != iam.RegistrationVerified }
 
 // makeAccount registers whoever filled in the form, or says what is wrong with it.
-func (s *Site) makeAccount(ctx context.Context, q *Request) (iam.User, []pages.Fault, error) {
+func (s *Site) makeAccount(ctx context.Context, q *Request, locale string) (iam.User, []pages.Fault, error) {
 	n := accounts.NewUser{Username: q.Form.Get("username"), Email: q.Form.Get("email"), Password: q.Form.Get("password"), Self: true}
-	n.Locale = new(s.locale(q))
+	n.Locale = &locale
 	required := []string{"username", "email", "password"}
 	if s.emailOptional() {
 		required = []string{"username", "password"}
