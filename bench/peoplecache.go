@@ -160,7 +160,7 @@ func (p *People) describeCache() string {
 	if c.Calculated {
 		how = "calculated"
 	}
-	result := "holds " + countPeople(p.Active)
+	result := "has room for your " + countPeople(p.Active)
 	if c.Verdict == NotEnough {
 		result = "misses " + wholePercent(max(0.01, c.Misses)) + " of the checks"
 	}
