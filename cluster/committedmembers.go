@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/keystone-auth/keystone/store"
 )
 
 // committedMembership is the last membership that the state machine has applied. Raft 1.7.3 reveals only the latest one, which an
@@ -19,6 +21,14 @@ func (m *members) setCommitted(index uint64, configuration []byte) {
 	if known := m.committed.Load(); known == nil || known.index <= index {
 		m.committed.Store(&committedMembership{index, raft.DecodeConfiguration(configuration).Servers})
 	}
+}
+
+func (m *members) loadCommitted(from *store.Store) error {
+	state, err := from.Meta()
+	if err == nil && len(state.Configuration) > 0 {
+		m.setCommitted(state.ConfigurationIndex, state.Configuration)
+	}
+	return err
 }
 
 func (m *members) committedServers() []raft.Server {

@@ -112,4 +112,4 @@ func (n *Node) RememberMembership() (goBack func()) {
 }
 
 // Greet tells the node at the address about this node's membership.
-func (n *Node) Greet(ctx context.Context, address string) { n.greetSilentMember(ctx, address) }
+func (n *Node) Greet(ctx context.Context, address string) { _, _ = n.greetMember(ctx, address) }

@@ -38,6 +38,10 @@ func (n *Node) live() {
 // never to this node's own, the operator has mixed up data folders, and gets an error. A single foreign node among several addresses must
 // not keep the members from starting.
 func (n *Node) resume(ctx context.Context) error {
+	// The first greetings carry the membership, so that a rolled-back leader stops before its entries can reach this node.
+	if err := n.members.loadCommitted(n.config.FSM.Store); err != nil {
+		return err
+	}
 	if err := n.strangers(ctx); err != nil {
 		return err
 	}
@@ -184,9 +188,7 @@ func (n *Node) leftOut(ctx context.Context) (out bool, err error) {
 		if string(s.ID) == n.self.nodeID {
 			continue
 		}
-		ctx, cancel := n.client.withTimeout(ctx, string(s.Address), strangerTimeout)
-		intro, err := n.bootstrapper.greet(ctx, string(s.Address))
-		cancel()
+		intro, err := n.greetMember(ctx, string(s.Address))
 		strange := n.stranger(string(s.Address), err)
 		if errors.Is(strange, errReplaced) {
 			return false, strange

@@ -49,15 +49,7 @@ func (f observedFSM) Snapshot() (raft.FSMSnapshot, error) {
 
 // Restore implements raft.FSM.
 func (f observedFSM) Restore(source io.ReadCloser) error {
-	return errors.Join(f.trimmingFSM.Restore(source), f.loadMembership())
-}
-
-func (f observedFSM) loadMembership() error {
-	state, err := f.Store.Meta()
-	if err == nil && len(state.Configuration) > 0 {
-		f.members.setCommitted(state.ConfigurationIndex, state.Configuration)
-	}
-	return err
+	return errors.Join(f.trimmingFSM.Restore(source), f.members.loadCommitted(f.Store))
 }
 
 // applyTimer times the steps of the state machine.

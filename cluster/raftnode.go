@@ -78,7 +78,7 @@ func startRaft(c *raft.Config, machine *fsm.FSM, l historyGuard, snapshots raft.
 		}
 	}
 	observed := observedFSM{trimmingFSM{machine, cached}, &l.node.applying, l.node.members}
-	if err := observed.loadMembership(); err != nil {
+	if err := observed.members.loadCommitted(machine.Store); err != nil {
 		return nil, fmt.Errorf("the members of the cluster cannot be read: %w", err)
 	}
 	r, err := raft.NewRaft(c, observed, cached, l, snapshots, transport)

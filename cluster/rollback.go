@@ -48,6 +48,9 @@ func (m *members) newerList() memberList {
 // hearList keeps a member's list if it is newer, and names this node. The address counts too, because the node on this machine may have
 // been replaced since the snapshot. The sender's own address does not: a practice copy may have been restored with this node's address.
 func (s *self) hearList(from caller, list memberList) {
+	if from.nodeID == s.nodeID { // a clone of this machine, whose list is newer only by its own address
+		return
+	}
 	namesThisNode := slices.ContainsFunc(list.Servers, func(m server) bool {
 		return m.ID == s.nodeID || (m.Address == s.advertise && m.ID != from.nodeID)
 	})
@@ -101,18 +104,19 @@ func (n *Node) greetSilentMembers(ctx context.Context) {
 		var greetings sync.WaitGroup
 		for _, s := range n.members.servers() {
 			if n.replicas.get(s.ID, n.leases.term()).silent {
-				greetings.Go(func() { n.greetSilentMember(ctx, string(s.Address)) })
+				greetings.Go(func() { _, _ = n.greetMember(ctx, string(s.Address)) })
 			}
 		}
 		greetings.Wait()
 	}
 }
 
-func (n *Node) greetSilentMember(ctx context.Context, address string) {
+func (n *Node) greetMember(ctx context.Context, address string) (introduction, error) {
 	ctx, cancel := n.client.withTimeout(ctx, address, strangerTimeout)
 	defer cancel()
-	_, err := n.bootstrapper.greet(ctx, address)
+	intro, err := n.bootstrapper.greet(ctx, address)
 	if errors.Is(err, errOtherCluster) || errors.Is(err, errForeignSecret) {
 		n.mux.showCertificate(ctx, address) // the snapshot may be from before a recovery
 	}
+	return intro, err
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/cluster"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
@@ -20,18 +21,25 @@ func joinAsVoter(t *testing.T, c cluster.Config, through *node) *node {
 	return n
 }
 
+// stopAndCopy returns the configuration that starts the node on a copy of its data folder.
+func stopAndCopy(t *testing.T, n *node) cluster.Config {
+	t.Helper()
+	n.stop()
+	snapshot := n.conf
+	snapshot.DataDir = t.TempDir()
+	if err := os.CopyFS(snapshot.DataDir, os.DirFS(n.conf.DataDir)); err != nil {
+		t.Fatal(err)
+	}
+	return snapshot
+}
+
 // growAfterSnapshot returns three nodes, and the configuration that starts the first one as it was while alone.
 func growAfterSnapshot(t *testing.T) (nodes []*node, snapshot cluster.Config) {
 	t.Helper()
 	all := peers(t, 3)
 	a := start(t, member(all[0], nil))
 	a.ready()
-	a.stop()
-	snapshot = a.conf
-	snapshot.DataDir = t.TempDir()
-	if err := os.CopyFS(snapshot.DataDir, os.DirFS(a.conf.DataDir)); err != nil {
-		t.Fatal(err)
-	}
+	snapshot = stopAndCopy(t, a)
 	a = start(t, a.conf)
 	a.ready()
 	return []*node{a, joinAsVoter(t, member(all[1], nil), a), joinAsVoter(t, member(all[2], nil), a)}, snapshot
@@ -57,6 +65,94 @@ func TestOlderListProvesNoRemoval(t *testing.T) {
 		}
 		start(t, nodes[2].conf).ready()
 		b.put("without.a")
+	})
+}
+
+// The snapshot knows b as a non-voter, so the rolled-back node sends it entries, in a higher term than the cluster's.
+func TestRolledBackLeaderStopsBeforeItOverwritesAStartingNode(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		all := peers(t, 3)
+		a := start(t, member(all[0], nil))
+		a.ready()
+		reader := member(all[1], nil)
+		reader.NonVoter = true
+		reader.Join = []string{a.Address()}
+		b := start(t, reader)
+		b.ready()
+		snapshot := stopAndCopy(t, a)
+		a = start(t, a.conf)
+		a.ready()
+		b.stop()
+		b.conf.NonVoter = false
+		b = joinAsVoter(t, b.conf, a)
+		c := joinAsVoter(t, member(all[2], nil), a)
+		kept := b.put("kept")
+		b.stop()
+		c.stop()
+		for range 3 {
+			a.stop()
+			a = start(t, snapshot)
+			a.ready()
+		}
+
+		b = start(t, b.conf)
+		testwait.Until(t, "b runs raft", func() bool { return len(b.Members()) > 0 })
+		if !cluster.IsDivergence(a.fault()) {
+			t.Fatalf("b accepts entries, and the rolled-back node says: %v", a.fault())
+		}
+		a.stop()
+		start(t, c.conf).ready()
+		b.ready()
+		if !b.has(kept) {
+			t.Error("the change is lost")
+		}
+	})
+}
+
+func TestCloneDoesNotStopItsOriginal(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := start(t, member(peers(t, 1)[0], nil))
+		a.ready()
+		elsewhere := stopAndCopy(t, a)
+		elsewhere.Bind = freeAddress(t)
+		clone := start(t, elsewhere)
+		clone.ready()
+		testwait.Until(t, "the clone saves its address", func() bool { return clone.Addresses()[0] == elsewhere.Bind })
+		clone.put("on.clone")
+		a = start(t, a.conf)
+		a.ready()
+		clone.Greet(t.Context(), a.Address())
+		if err := a.fault(); err != nil {
+			t.Fatal(err)
+		}
+		a.put("on.original")
+	})
+}
+
+func TestNodeWithoutLeaderStopsASnapshotFromBeforeTheRecovery(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		all := peers(t, 2)
+		old := start(t, member(all[0], nil))
+		old.ready()
+		old.stop()
+		recovered := member(all[1], nil)
+		recovered.DataDir = t.TempDir()
+		seed, err := cluster.NewSeed(iam.NewID().String(), recovered.Name, recovered.Bind)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := seed.Replacing(old.ClusterID()).Begin(recovered.DataDir); err != nil {
+			t.Fatal(err)
+		}
+		b := start(t, recovered)
+		b.ready()
+		joinAsVoter(t, member(all[0], nil), b).stop()
+		testwait.Until(t, "b has no leader", func() bool { return b.Leader() == "" })
+
+		old = start(t, old.conf)
+		if said := faultOf(t, old); !cluster.IsFormerMember(old.fault()) {
+			t.Errorf("the rolled-back node says: %s", said)
+		}
 	})
 }
 
