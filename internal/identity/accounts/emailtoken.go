@@ -115,6 +115,10 @@ func (s *Service) sendTicket(ctx context.Context, origin fsm.Origin, c fsm.Issue
 		s.tellOfProviderFactor(origin, user)
 		return
 	}
+	loss, err := s.ownResetLossOf(user)
+	if err != nil {
+		return
+	}
 	token := secret.NewTicket()
 	digest := secret.DigestOf(token)
 	c.User, c.Digest, c.Email = user.ID, digest[:], user.Email
@@ -122,7 +126,7 @@ func (s *Service) sendTicket(ctx context.Context, origin fsm.Origin, c fsm.Issue
 		return
 	}
 	w := s.Login.Letters().To(origin, user).WithToken(c.Purpose, c.Digest)
-	letter := w.Mail.Reset
+	letter := loss.addedTo(w.Mail.Reset, w.Language)
 	if c.Purpose == iam.VerifyEmail {
 		letter = w.Mail.Verify
 	}
@@ -188,11 +192,15 @@ func (s *Service) ConfirmReset(ctx context.Context, origin fsm.Origin, token, pa
 		if err != nil {
 			return 0, err
 		}
+		loss, err := s.ownResetLossOf(user)
+		if err != nil {
+			return 0, err
+		}
 		res, err := s.State.Propose(ctx, origin, &fsm.ResetPassword{Digest: ticket.Digest, User: user.ID, New: made})
 		if iam.CodeOf(err) != iam.PreconditionFailed || err == nil {
 			s.Login.ForgetFailures(user)
 			if err == nil {
-				s.tellOfReset(origin, user.ID)
+				s.tellOfReset(origin, user.ID, loss)
 			}
 			return res.Index, err
 		}
@@ -205,7 +213,7 @@ func (s *Service) ConfirmReset(ctx context.Context, origin fsm.Origin, token, pa
 
 // tellOfReset tells the owner that the password is another one, and what else opens the account. Somebody who was in it may have added
 // that, and it outlasts the password.
-func (s *Service) tellOfReset(o fsm.Origin, user iam.ID) {
+func (s *Service) tellOfReset(o fsm.Origin, user iam.ID, loss ResetLoss) {
 	passkeys, ways := 0, []string(nil)
 	if err := s.State.Read(func(r *store.Reader) error {
 		for _, f := range r.FactorsOf(user) {
@@ -226,7 +234,7 @@ func (s *Service) tellOfReset(o fsm.Origin, user iam.ID) {
 	if passkeys > 0 {
 		ways = append(ways, w.Count(w.Mail.Passkeys, passkeys))
 	}
-	letter := w.Mail.ResetDone
+	letter := loss.addedTo(w.Mail.ResetDone, w.Language)
 	if len(ways) > 0 {
 		letter.Text += "\n\n" + w.Mail.OtherWays
 	}

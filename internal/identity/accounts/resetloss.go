@@ -11,7 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
-// ResetLoss is what an administrator's link or new password removes from a protected account that the help desk once opened.
+// ResetLoss is what a reset of the password removes from a protected account that the help desk once opened.
 type ResetLoss struct {
 	pages.ResetLoss
 	LastFactor bool // no second factor is left
@@ -50,6 +50,17 @@ func foreseeResetLoss(m access.Moment, u iam.User, mailed bool) (loss ResetLoss)
 
 func (s *Service) resetLossOf(u iam.User, mailed bool) (ResetLoss, error) {
 	loss, _, err := state.Get(s.State, func(r *store.Reader) (ResetLoss, bool) { return foreseeResetLoss(s.moment(r), u, mailed), true })
+	return loss, err
+}
+
+// ownResetLossOf is the loss by a link that the person has requested. Such a reset keeps the second factors.
+func (s *Service) ownResetLossOf(u iam.User) (ResetLoss, error) {
+	loss, err := s.resetLossOf(u, false)
+	stays := func(name string) bool {
+		return name != string(iam.TypeSSHKey) && name != string(iam.TypeConnectedAccount)
+	}
+	loss.Types = slices.DeleteFunc(loss.Types, stays)
+	loss.LastFactor = false
 	return loss, err
 }
 

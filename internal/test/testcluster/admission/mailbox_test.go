@@ -120,6 +120,11 @@ func checkResetTellsWhatGoes(v *visitor) {
 	set, err := v.operator.SetPassword(ctx, v.name, "")
 	v.must(nil, err)
 	v.finds("SSH keys", set.Warning)
+
+	openByHelpDesk("Silver-Meadow-Climb-37")
+	const lostByOwnReset = "also removes: Your keys (SSH)."
+	v.must(nil, v.node().Client().RequestPasswordReset(ctx, v.name+"@example.org"))
+	v.finds(lostByOwnReset, v.awaitsMail("Reset your password"))
 }
 
 // spanishBrowser adds the header with which a browser asks for Spanish.
