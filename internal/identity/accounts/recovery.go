@@ -100,7 +100,7 @@ func (s *Service) Recover(ctx context.Context, t Target, changedAtProvider bool)
 		return done, err
 	}
 	// While the account still has its password, the reset disconnects every identity provider.
-	if done.Reset, _, err = s.resetFactors(ctx, t, inWrongHands{mailbox: true}); err != nil {
+	if done.Reset, _, err = s.ResetFactors(ctx, t); err != nil {
 		return done, err
 	}
 	if err := s.removeLostPassword(ctx, t, before, &done); err != nil {
@@ -111,7 +111,7 @@ func (s *Service) Recover(ctx context.Context, t Target, changedAtProvider bool)
 	}
 	done.NextSteps = []string{"If the person had device passwords, API keys or SSH keys, they need new ones."}
 	if mailbox := s.resetMailbox(before); mailbox != "" {
-		done.NextSteps = append(done.NextSteps, "Whoever reads the mailbox "+mailbox+" could use it to reset the next password. If the thief may read it, change the address now.")
+		done.NextSteps = append(done.NextSteps, "Whoever reads the mailbox "+mailbox+" can request a reset link. If the thief may read it, change the address now.")
 	}
 	return s.finishRecovery(ctx, t, before, done)
 }

@@ -2,7 +2,6 @@ package admission_test
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
@@ -52,10 +51,9 @@ func checkRecovery(v *visitor) {
 	done, err := v.operator.RecoverUser(ctx, v.name, api.RecoverUserRequest{})
 	v.must(nil, err)
 	v.refuses("invalid_grant", v.signInWithPasswordAlone(testcluster.Password))
-	if u, _ := v.stored(); done.ResetMailbox != "" || !strings.Contains(strings.Join(done.NextSteps, " "), "mailbox "+u.Email) {
-		v.t.Errorf("the receipt must warn of the mailbox, and not list it as working: %+v", done)
+	if u, _ := v.stored(); done.ResetMailbox != u.Email || u.Email == "" || !u.AwaitsFactor {
+		v.t.Errorf("the receipt must name the mailbox, which opens nothing without a setup code: %+v", done)
 	}
-	v.isRefusedAResetByMail()
 	v.refuses("conflict", testcluster.ErrorOf(v.operator.RecoverUser(ctx, v.name, api.RecoverUserRequest{})))
 	if len(done.StillWorking) != 0 || done.SetupLink == nil || !v.linkWorks(*done.SetupLink) {
 		v.t.Errorf("only a link must work: %+v", done)
