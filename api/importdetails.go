@@ -28,6 +28,8 @@ type UserDetails struct {
 
 	// Whether the person's password at a directory or identity provider was reported lost. An import never withdraws such a report.
 	PasswordLost bool `json:"password_lost,omitempty"`
+	// Whether the person can't reset their password by email, because their second factors went with a lost device.
+	MailResetHeld bool `json:"email_reset_held,omitempty"`
 	// Whether the person must choose a new password on the sign-in page.
 	MustChangePassword bool      `json:"must_change_password,omitempty"`
 	ExpiresAt          time.Time `json:"expires_at,omitzero"` // when the account stops working

@@ -28,7 +28,8 @@ func (b *importing) sameAccess(row ImportedUser, rec iam.Imported) bool {
 		return false
 	}
 	return rec.LockedUntil == row.User.LockedUntil && rec.NoPassword == row.hasNoPassword() && rec.AwaitsFactor == row.User.AwaitsFactor &&
-		rec.PasswordLost == row.User.PasswordLost && !rec.Unreadable && !b.offboards(row) && !b.owesDefaultRole(rec) && !b.owesGuardedMark(row)
+		rec.PasswordLost == row.User.PasswordLost && rec.MailResetHeld == row.MailResetHeld &&
+		!rec.Unreadable && !b.offboards(row) && !b.owesDefaultRole(rec) && !b.owesGuardedMark(row)
 }
 
 func (b *importing) offboards(row ImportedUser) bool {
@@ -71,6 +72,17 @@ func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, p 
 	rec.NoPassword, rec.AwaitsFactor = row.hasNoPassword(), row.User.AwaitsFactor
 	b.giveDefaultRole(u, p.changed(rec.Marks, userRoles), rec)
 	rec.Unreadable = rec.Unreadable && b.takesRest && row.User.Active
+}
+
+// followHeldMailReset holds resets by email when the source begins to. The source lifts that only for somebody with a password or a factor.
+func (b *importing) followHeldMailReset(u iam.User, held bool, rec *iam.Imported) {
+	ownerIsBack := func() bool {
+		return !b.takesRest && (!iam.Unusable(u.PasswordHash) || HasSecondFactor(&b.tx.Reader, u.ID))
+	}
+	if held != rec.MailResetHeld && (held || ownerIsBack()) {
+		setMailResetHeld(b.tx, u.ID, held)
+		rec.MailResetHeld = held
+	}
 }
 
 // followLock sets, changes or lifts the lock if the source has done so.

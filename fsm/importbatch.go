@@ -111,6 +111,8 @@ type ImportedUser struct {
 	Refused bool `cbor:"970,keyasint,omitempty"`
 	// Suspended says that the source has suspended the user.
 	Suspended bool `cbor:"1270,keyasint,omitempty" since:"7"`
+	// MailResetHeld is access.MailResetIsHeld at the source.
+	MailResetHeld bool `cbor:"1690,keyasint,omitempty" since:"9"`
 }
 
 // ImportedClient is a client of another system, of which the scopes are known by their names. The hash

@@ -141,6 +141,7 @@ func (b *importing) takeBelongings(u iam.User, row ImportedUser, rec *iam.Import
 		outcome = b.takePosix(posixOwnerOfUser(u), row.Posix, outcome)
 	}
 	apps, factors, links := b.apps(row, rec), b.factors(row, rec), b.links(row, rec)
+	b.followHeldMailReset(u, row.MailResetHeld, rec)
 	if b.owesGuardedMark(row) || (row.GuardedAccess && (apps || factors)) {
 		markGuarded(b.tx, b.m, u.ID, b.m.Index)
 	}

@@ -83,3 +83,47 @@ func TestLocaleKeepsNoImportedPhoneOut(t *testing.T) {
 		t.Errorf("the profile is %+v", u.Profile)
 	}
 }
+
+func TestImportFollowsHeldMailReset(t *testing.T) {
+	m := peopled(t)
+	s := importInto(m)
+	expect := func(step, hash string, atSource, want bool) {
+		row := theirs(3, "cat", hash)
+		row.MailResetHeld = atSource
+		s.bring(people(row))
+		if m.holdsMailReset(row.User.ID) != want {
+			t.Errorf("after %s, want held = %t", step, want)
+		}
+	}
+	expect("the first import", "h", false, false)
+	expect("a report", "h", true, true)
+	expect("a source that leaves it out", iam.UnusableHash, false, true)
+	expect("a new password at the source", "h2", false, false)
+	expect("another report", "h2", true, true)
+	m.do(&SetPassword{ID: theirs(3, "cat", "").User.ID, New: NewPassword{Hash: "here", OldHash: "h2"}})
+	expect("a new password here", "h2", true, false)
+}
+
+func TestOtherOrganizationsAreShutOut(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind                   iam.ProviderKind
+		subject, account, hash string
+		shutOut                bool
+	}{
+		"our domain":      {iam.ProviderGoogle, "1", "bob@Ours", iam.UnusableHash, false},
+		"another domain":  {iam.ProviderGoogle, "1", "bob@theirs", iam.UnusableHash, true},
+		"a password here": {iam.ProviderGoogle, "1", "bob@theirs", "hash", false},
+		"no address":      {iam.ProviderGoogle, "1", "", iam.UnusableHash, false},
+		"our tenant":      {iam.ProviderMicrosoft, "ours 1", "bob@theirs", iam.UnusableHash, false},
+		"another tenant":  {iam.ProviderMicrosoft, "theirs 1", "bob@ours", iam.UnusableHash, true},
+	} {
+		m := peopled(t)
+		m.write(func(tx *store.Tx, _ Meta) {
+			tx.PutProvider(iam.Provider{ID: id('p', 1), Name: "partner", Kind: c.kind, Organizations: []string{"ours"}})
+			tx.PutLink(iam.Link{User: bob, Provider: id('p', 1), Subject: c.subject, Account: c.account})
+			if access.ShutOutWithProvider(&tx.Reader, iam.User{ID: bob, Email: "bob@ours", PasswordHash: c.hash}) != c.shutOut {
+				t.Errorf("%s: want shut out = %t", name, c.shutOut)
+			}
+		})
+	}
+}

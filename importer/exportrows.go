@@ -200,6 +200,7 @@ func userRows(s *side, t *target, u *iam.User) [][]any {
 	more.SSHKeys, more.OffboardedAt = s.exportedSSHKeys(u.ID), s.RuleMarks(u.ID).OffboardedAt.Std()
 	more.HasFactor = access.HasSecondFactor(s.Reader, u.ID)
 	more.Suspended = suspended
+	more.MailResetHeld = access.MailResetIsHeld(s.Reader, *u)
 	if u.Email != lowerDomain(u.Email) {
 		more.Email = u.Email
 	}

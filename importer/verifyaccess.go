@@ -42,6 +42,7 @@ func (v *verifier) settleEvents(ours *api.UserDetails, s *api.ImportUser, user i
 	if record.PasswordLost == s.PasswordLost { // each cluster ends the report itself
 		ours.PasswordLost = s.PasswordLost
 	}
+	ours.MailResetHeld = s.MailResetHeld && (record.MailResetHeld || access.MailResetIsHeld(v.now.Reader, iam.User{ID: user}))
 	if s.HasFactor && record.AwaitsFactor {
 		ours.AwaitsFactor = s.AwaitsFactor
 	}

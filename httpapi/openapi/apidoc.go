@@ -1703,6 +1703,7 @@ var apiDoc = map[string]string{
 	"UserDetails.awaits_second_factor":       "Whether the user needs a second factor. If no authenticator app is imported, the user needs a setup code.",
 	"UserDetails.confirmed_apart":            "When the user confirmed the email address. Present only if the user opened the confirmation link without being signed in.",
 	"UserDetails.directory_name":             "The userName in the directory that provisions the user.",
+	"UserDetails.email_reset_held":           "Whether the person can't reset their password by email, because their second factors went with a lost device.",
 	"UserDetails.expires_at":                 "When the account stops working.",
 	"UserDetails.has_second_factor":          "Whether the user has a second factor at the source. If the import leaves the user without one, the user needs a setup code.",
 	"UserDetails.hold":                       "Present if an administrator has disabled the account (\"disabled\") or locked it down (\"locked_down\"). SCIM and imports can't enable such an account.",

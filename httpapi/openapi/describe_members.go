@@ -274,7 +274,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"OneTimeCode.code": "k3fa-x7qm-2dnb", "OneTimeCodeRequest.expires_in": 3600, "User.locked_by": leftOut{}, "User.protected_because": leftOut{},
 	"User.no_access": leftOut{}, "User.suspended_by": leftOut{}, "User.credentials_kept_until": leftOut{},
 	"AccessLoss.suspended": leftOut{}, "suspended_device_passwords": leftOut{}, "unconfirmed_leavers": leftOut{}, "unchecked": leftOut{},
-	"password_lost": leftOut{}, "SetupLink.warning": leftOut{}, "PasswordSet.warning": leftOut{}, "sheet": leftOut{},
+	"password_lost": leftOut{}, "email_reset_held": leftOut{}, "SetupLink.warning": leftOut{}, "PasswordSet.warning": leftOut{}, "sheet": leftOut{},
 
 	"Sheet.language": "en", "Sheet.direction": "ltr", "Sheet.heading": "Set up your account", "Sheet.recipient": "Your username is alice.",
 	"Sheet.above_code": "Open https://auth.example.com/join and enter this code:", "Sheet.above_link": "You can also scan this QR code or open the link below it:",

@@ -35,7 +35,12 @@ func lostEveryProvider(r *store.Reader, u iam.User) bool {
 
 // hasNoWayToSignIn tells whether an account of this cluster has no password, no passkey and no enabled provider.
 func hasNoWayToSignIn(r *store.Reader, u iam.User) bool {
-	if !iam.Unusable(u.PasswordHash) || u.Fed || u.OwningDirectory != "" || hasEnabledLink(r, u.ID) {
+	return needsProvider(r, u) && !hasEnabledLink(r, u.ID)
+}
+
+// needsProvider tells whether an account of this cluster has no password, no directory and no passkey.
+func needsProvider(r *store.Reader, u iam.User) bool {
+	if !iam.Unusable(u.PasswordHash) || u.Fed || u.OwningDirectory != "" {
 		return false
 	}
 	return !slices.ContainsFunc(r.FactorsOf(u.ID), func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey })

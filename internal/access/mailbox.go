@@ -1,7 +1,9 @@
 package access
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -61,12 +63,34 @@ func MailResetIsHeld(r *store.Reader, u iam.User) bool {
 	return (r.RuleMarks(u.ID).MailResetHeld || fed.MailResetHeld) && !HasSecondFactor(r, u.ID)
 }
 
-// ShutOutWithProvider tells whether a user lost their access when an identity provider was disabled or deleted. Their mailbox must not
-// give it back. That leaves out somebody whose connected accounts were removed together with the password, as by a MailboxClaim.
+// ShutOutWithProvider tells whether a user lost their access when an identity provider was disabled, deleted or limited to other
+// organizations. Their mailbox must not give it back. That leaves out somebody whose connected accounts were removed together with the
+// password, as by a MailboxClaim.
 func ShutOutWithProvider(r *store.Reader, u iam.User) bool {
 	passwordEnded := u.PasswordChangedAt > u.CreatedAt || r.RuleMarks(u.ID).PasswordRemovedAt != 0
 	wentWithPassword := len(r.LinksOf(u.ID)) == 0 && passwordEnded && u.PasswordChangedAt >= u.LastLogin
-	return lostEveryProvider(r, u) && !wentWithPassword
+	return (lostEveryProvider(r, u) && !wentWithPassword) || isOutsiderAtEveryProvider(r, u)
+}
+
+// isOutsiderAtEveryProvider tells whether somebody has only connected accounts, and no enabled provider admits their organization.
+func isOutsiderAtEveryProvider(r *store.Reader, u iam.User) bool {
+	links := r.LinksOf(u.ID)
+	isAdmitted := func(l iam.Link) bool {
+		p, exists := r.Provider(l.Provider)
+		return exists && !p.Disabled && (len(p.Organizations) == 0 || slices.Contains(p.Organizations, organizationOf(p, l, u)))
+	}
+	return len(links) > 0 && needsProvider(r, u) && !slices.ContainsFunc(links, isAdmitted)
+}
+
+// organizationOf returns the Microsoft tenant of a connected account. Google's domain is not stored, so that of the address stands for it.
+func organizationOf(p iam.Provider, l iam.Link, u iam.User) string {
+	if p.Kind == iam.ProviderMicrosoft {
+		tenant, _, _ := strings.Cut(l.Subject, " ")
+		return strings.ToLower(tenant)
+	}
+	_, atProvider, _ := strings.Cut(l.Account, "@")
+	_, here, _ := strings.Cut(u.Email, "@")
+	return strings.ToLower(cmp.Or(atProvider, here))
 }
 
 func secondFactorIsAtProvider(r *store.Reader, user iam.ID) bool {

@@ -113,6 +113,8 @@ type Imported struct {
 	NoPassword   bool `cbor:"831,keyasint,omitempty"`
 	AwaitsFactor bool `cbor:"832,keyasint,omitempty"`
 	PasswordLost bool `cbor:"1500,keyasint,omitempty"`
+	// MailResetHeld is what the source last said about RuleMarks.MailResetHeld.
+	MailResetHeld bool `cbor:"1690,keyasint,omitempty"`
 	// LockedHere says that an administrator of this cluster has locked the user too, so the source can't lift the lock.
 	LockedHere bool `cbor:"833,keyasint,omitempty"`
 	// Hold is the hold that the source has brought, and may lift.

@@ -25,7 +25,7 @@ type RuleMarks struct {
 	LostProvider bool `cbor:"1180,keyasint,omitempty"`
 	// LostPasskey says that a user without a password has lost a passkey, which explains how they could sign in without a provider.
 	LostPasskey bool `cbor:"1190,keyasint,omitempty"`
-	// MailResetHeld says that a user's second factors went with a lost device or a stolen account, whose mailbox may be in the same hands.
+	// MailResetHeld says that a user's second factors went with a lost device, whose mailbox may be in the same hands.
 	// It ends with the next password or second factor.
 	MailResetHeld bool `cbor:"1680,keyasint,omitempty"`
 	// LostApplications are those that a decision has taken from a user. Only a center records them, for its sites.

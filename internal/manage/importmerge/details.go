@@ -28,6 +28,9 @@ func (s Service) postponeLostPasswords(in *importIn) {
 		if u := &in.batch.Users[i].User; u.PasswordLost {
 			u.PasswordLost = state.SinceVersion(s.State, fsm.Needs(new(fsm.NoteLostPassword)), true)
 		}
+		if row := &in.batch.Users[i]; row.MailResetHeld {
+			row.MailResetHeld = state.SinceVersion(s.State, 9, true)
+		}
 	}
 }
 

@@ -152,6 +152,7 @@ func (in *importIn) user(id iam.ID, u api.ImportUser) fsm.ImportedUser {
 	out.Memberships, out.Posix = importedMemberships(u.Memberships), in.posix(iam.ImportUser, id, u.Posix)
 	out.SSHKeys, out.OffboardedAt = in.sshKeys(id, u.SSHKeys), max(0, iam.TimeOf(u.OffboardedAt))
 	out.Suspended = u.Suspended
+	out.MailResetHeld = u.MailResetHeld
 	out.TellsFactors = u.Factors != nil
 	for _, f := range u.Factors {
 		out.Factors = append(out.Factors, importedFactor(id, f))
