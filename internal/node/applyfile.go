@@ -3,10 +3,12 @@ package node
 import (
 	"context"
 	"errors"
+	"os"
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/apply"
 	"github.com/keystone-auth/keystone/internal/node/applyfile"
@@ -26,6 +28,23 @@ const patientApplyPause = time.Second
 func mayPassSoon(err error) bool {
 	code := iam.CodeOf(err)
 	return code == iam.TemporarilyUnavailable || code == iam.Conflict || code == iam.PreconditionFailed
+}
+
+// firstApplyName is an empty file in the folder of a node that began without data, until the node has tried the configuration file.
+const firstApplyName = "awaits-apply"
+
+// awaitsFirstApply tells whether the node must try the configuration file before it serves, and remembers that for a restart.
+func (f *folder) awaitsFirstApply(isNew bool) bool {
+	if isNew {
+		_ = atomicfile.WritePrivate(f.join(firstApplyName), nil) // this start waits in any case
+		return true
+	}
+	_, err := os.Stat(f.join(firstApplyName))
+	return err == nil
+}
+
+func (f *folder) endFirstApply() {
+	_ = os.Remove(f.join(firstApplyName)) // at worst, the next start waits too
 }
 
 // applyAtStart applies the configuration file once the cluster works. A file that is refused does not stop the node: a typing error or
@@ -57,6 +76,7 @@ func (n *Node) applyUntilDone(ctx context.Context, memory *view.View) {
 			}
 			n.applyFailed.Store(err != nil)
 			if !mayPassSoon(err) || pause > patientApplyPause {
+				n.folder.endFirstApply()
 				n.serves.Store(true)
 			}
 			if err == nil {

@@ -310,7 +310,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	if err != nil {
 		return fmt.Errorf("the data in %s cannot be used: %w", c.DataDir, err)
 	}
-	awaitsApply := c.ApplyFile != "" && memory.Settings().Version == 0
+	awaitsApply := c.ApplyFile != "" && n.folder.awaitsFirstApply(memory.Settings().Version == 0)
 	n.agreement = &agreement{config: c, view: memory}
 	n.agreement.tell()
 	machine, err := fsm.New(fsm.Config{
