@@ -29,6 +29,20 @@ var incidents = map[string]func(*drill){
 		d.damage("c", "raft/log.db")
 		d.launch("c")
 	},
+	"A machine was rolled back": func(d *drill) { // only a still knows grace
+		d.form("a", "b", "c")
+		b := d.machines["b"]
+		d.stopNode(d.machines["c"])
+		d.stopNode(b)
+		d.shell(b, "cp -a keystone-data snapshot")
+		d.launch("b")
+		d.names = []string{"a", "b"}
+		d.addUser("grace")
+		d.stopNode(b)
+		d.shell(b, "rm -r keystone-data && mv snapshot keystone-data")
+		d.names = []string{"a", "b", "c"}
+		d.launch("c")
+	},
 	"Most nodes are damaged": func(d *drill) { // only the damaged nodes know grace
 		d.form("a", "b", "c")
 		d.stopNode(d.machines["a"])
