@@ -158,6 +158,9 @@ func (p *request) deleteHeldGroups(ctx context.Context, conn *pgx.Conn, held map
 		p.y.refusedDeletion = cmp.Or(p.y.refusedDeletion, err)
 		p.y.setDoubt(iam.SyncDoubtsDeletion, err)
 	}
+	if gone, err = p.y.postponeDeletions(ctx, groupsShape, gone); err != nil {
+		return err
+	}
 	return p.deleteAdmitted(ctx, map[*tableSpec][]string{groupsShape: gone})
 }
 

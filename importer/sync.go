@@ -50,6 +50,7 @@ type SyncOptions struct {
 	// Status is called after any progress, and once a second.
 	Status func(SyncStatus)
 	// ReviewEvery is the time between two searches for new tables, and for news in the profile; 0 = FullEvery.
+	// A sync that polls may also take that long to retry a refused row, or to delete a client, role, scope or group.
 	ReviewEvery time.Duration
 	// DeleteAfter is how long a continuous sync that polls keeps a missing user suspended, before it deletes them. 0 deletes at once.
 	DeleteAfter time.Duration
@@ -252,10 +253,10 @@ func (y *syncer) replicateOrPoll(ctx context.Context) error {
 	y.withdraw(ctx, y.o.Method != SyncPolling)
 	quick := "Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". "
 	if users := y.source.tables[usersShape]; !users.reads("updated_at") || !users.isTime(users.at["updated_at"]) {
-		quick = "The users have no timestamp updated_at, so a ban or a new password can take " + y.o.FullEvery.String() + " to arrive. "
+		quick = "The users have no timestamp updated_at, so a ban or a new password can take " + y.comparisonInterval().String() + " to arrive. "
 	}
 	y.o.Say("The sync uses polling. " + quick +
-		"To find deleted rows and changed assignments (such as a user's roles), Keystone compares all data every " + y.o.FullEvery.String() + ". " +
+		"To find deleted rows and changed assignments (such as a user's roles), Keystone compares all data every " + y.comparisonInterval().String() + ". " +
 		"Logical replication is not used, because " + why + ".")
 	return y.poll(ctx)
 }

@@ -46,8 +46,11 @@ func caughtUp(t *testing.T, database string, o importer.SyncOptions) (last impor
 // background runs a sync until the returned function is called, which returns its error.
 func background(t *testing.T, database string, o importer.SyncOptions) (stop func() error) {
 	t.Helper()
+	return syncInBackground(t, open(t, database), o)
+}
+
+func syncInBackground(t *testing.T, source *importer.Source, o importer.SyncOptions) (stop func() error) {
 	o.UntilIdle = false
-	source := open(t, database)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- source.Sync(ctx, o) }()

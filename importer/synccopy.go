@@ -78,7 +78,7 @@ func (y *syncer) everything(ctx context.Context, from position) error {
 	y.status.set(func(*SyncStatus) { y.status.compared = began })
 	y.seen.forgetOldNotes()
 	y.heldBack = len(y.doubts) > 0
-	y.nextComparison = time.Now().Add(max(y.o.FullEvery, y.comparisons.restAfter(began)))
+	y.nextComparison = time.Now().Add(max(y.comparisonInterval(), y.comparisons.restAfter(began)))
 	return y.read.steadily(ctx, func(conn *pgx.Conn) error {
 		if err := y.settle(ctx, conn, waits); err != nil {
 			return err
@@ -117,9 +117,8 @@ func (y *syncer) deleteHeld(ctx context.Context, conn *pgx.Conn) error {
 	return p.flush(ctx)
 }
 
-// namedAgain tells whether the source has a row of the name that a row has in the cluster.
-func (y *syncer) namedAgain(ctx context.Context, conn *pgx.Conn, s *tableSpec, id string) (again bool, err error) {
-	name := ""
+// nameInCluster returns the name of a role or scope, or "" if none has that ID.
+func (y *syncer) nameInCluster(ctx context.Context, s *tableSpec, id string) (name string, err error) {
 	err = y.send.steadily(ctx, func(ctx context.Context, c *client.Client) error {
 		if s == rolesShape {
 			role, err := c.Role(ctx, id)
@@ -132,10 +131,19 @@ func (y *syncer) namedAgain(ctx context.Context, conn *pgx.Conn, s *tableSpec, i
 	})
 	var refused *client.Error
 	if errors.As(err, &refused) && refused.Status == http.StatusNotFound {
-		return false, nil // it has another id here
+		return "", nil // it has another id here
 	}
 	if err != nil {
-		return false, &clusterError{y.send.refusal(err)}
+		return "", &clusterError{y.send.refusal(err)}
+	}
+	return name, nil
+}
+
+// namedAgain tells whether the source has a row of the name that a row has in the cluster.
+func (y *syncer) namedAgain(ctx context.Context, conn *pgx.Conn, s *tableSpec, id string) (again bool, err error) {
+	name, err := y.nameInCluster(ctx, s, id)
+	if err != nil || name == "" {
+		return false, err
 	}
 	t := y.source.tables[s]
 	err = conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+t.sql()+" WHERE "+t.column("name")+"::text = $1)", name).Scan(&again)
@@ -156,5 +164,9 @@ func (y *syncer) missingRows(ctx context.Context, s *tableSpec) (missing []strin
 		return nil, 0, &clusterError{err}
 	}
 	gone, err := y.read.withoutRow(ctx, s, ids, y.source.tables[s].held())
-	return slices.Sorted(maps.Keys(gone)), len(ids), err
+	missing = slices.Sorted(maps.Keys(gone))
+	if err == nil && (s == rolesShape || s == scopesShape) {
+		missing, err = y.withoutTakenOver(ctx, s, missing, ids)
+	}
+	return missing, len(ids), err
 }

@@ -69,6 +69,11 @@ func (y *syncer) gone(ctx context.Context) error {
 	if err := y.delayDeletions(ctx, delayed); err != nil {
 		return err
 	}
+	for _, s := range deleteOrder {
+		if deleted[s], err = y.postponeDeletions(ctx, s, deleted[s]); err != nil {
+			return err
+		}
+	}
 	p := &request{y: y}
 	if err := p.deleteAdmitted(ctx, deleted); err != nil {
 		return err

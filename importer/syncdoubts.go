@@ -43,6 +43,7 @@ func (y *syncer) setDoubt(kind string, cause error) {
 		delete(y.doubts, kind)
 		if y.seen != nil {
 			clear(y.seen.rows)
+			y.seen.retryRefused()
 		}
 		if len(y.doubts) == 0 {
 			y.o.Say("The cause of the warning is gone, so the sync copies the changes that it has held back.")

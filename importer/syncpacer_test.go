@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func TestOneSlowPollDelaysNothing(t *testing.T) {
@@ -17,4 +19,13 @@ func TestOneSlowPollDelaysNothing(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestComparisonsAreRareUntilDeletionsCanWait(t *testing.T) {
+	for commands, want := range map[uint64]time.Duration{iam.DelayedDeletionsSince - 1: time.Hour, iam.DelayedDeletionsSince: time.Second} {
+		y := &syncer{o: SyncOptions{FullEvery: time.Second, ReviewEvery: time.Hour}, send: &sender{commands: commands}}
+		if got := y.comparisonInterval(); got != want {
+			t.Errorf("command version %d: got %v, want %v", commands, got, want)
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"time"
 
@@ -22,10 +23,37 @@ type seen struct {
 	sent int // rows sent in the current poll
 
 	notes, earlierNotes map[uint64]bool // digests, since the last comparison and before
+
+	missing, earlierMissing map[seenKey]time.Time // since when, in this comparison and the last; see postponeDeletions
+	clientNames             map[string]string     // by ID, which the API does not show
+
+	refused   map[seenKey]uint64 // digests of the rows that the cluster has refused since retriedAt
+	resting   map[seenKey]uint64 // those that the current comparison does not send again
+	retriedAt time.Time
 }
 
 func newSeen() *seen {
-	return &seen{seed: maphash.MakeSeed(), rows: map[seenKey]uint64{}, notes: map[uint64]bool{}}
+	return &seen{
+		seed: maphash.MakeSeed(), rows: map[seenKey]uint64{}, notes: map[uint64]bool{},
+		missing: map[seenKey]time.Time{}, clientNames: map[string]string{}, refused: map[seenKey]uint64{},
+	}
+}
+
+// retryRefused has the refused rows sent again, because what was in their way may be gone.
+func (s *seen) retryRefused() {
+	if s != nil {
+		clear(s.refused)
+		s.resting = nil
+		s.retriedAt = time.Now()
+	}
+}
+
+// withdraw moves the digest of a refused row out of the news.
+func (s *seen) withdraw(news map[seenKey]uint64, key seenKey) {
+	if digest, wasSent := news[key]; wasSent {
+		s.refused[key] = digest
+		delete(news, key)
+	}
 }
 
 // repeatsNote keeps each comparison from adding the same notes to the report.
@@ -59,12 +87,18 @@ func (s *seen) sift(r *api.ImportRequest) map[seenKey]uint64 {
 	if s == nil {
 		return nil
 	}
+	for i := range r.Clients {
+		s.clientNames[r.Clients[i].ID] = r.Clients[i].ClientID
+	}
 	news := map[seenKey]uint64{}
 	for _, shape := range sendOrder {
 		shape.rowKind().request.keep(r, func(id string, row any) bool { return s.isNew(news, seenKey{shape.kind, id}, row) })
 	}
 	r.Deleted = slices.DeleteFunc(r.Deleted, func(d api.ImportDeleted) bool {
 		key := seenKey{d.Kind, d.ID}
+		if s.resting[key] == deletedDigest {
+			return true
+		}
 		was, known := s.rows[key]
 		news[key] = deletedDigest
 		return known && was == deletedDigest
@@ -112,6 +146,9 @@ func (s *seen) isNew(news map[seenKey]uint64, key seenKey, row any) bool {
 	if was, known := s.rows[key]; err == nil && known && was == digest {
 		return false
 	}
+	if was, rests := s.resting[key]; err == nil && rests && was == digest {
+		return false
+	}
 	news[key] = digest
 	return true
 }
@@ -120,6 +157,7 @@ func (s *seen) isNew(news map[seenKey]uint64, key seenKey, row any) bool {
 func (s *seen) learn(news map[seenKey]uint64) {
 	for key, digest := range news {
 		s.rows[key] = digest
+		delete(s.refused, key)
 	}
 }
 
@@ -204,10 +242,25 @@ func (y *syncer) cycle(ctx context.Context, full bool, since *time.Time) error {
 		err = y.updated(ctx, since.Add(-y.o.Overlap))
 	}
 	if full || errors.As(err, new(*MassDeletionError)) {
-		err = y.everything(ctx, position{})
+		err = y.compareAll(ctx)
 	}
 	if err == nil {
 		*since = now
+	}
+	return err
+}
+
+// compareAll is a comparison that builds on the last one. Refused rows rest, because each request adds to the audit log.
+func (y *syncer) compareAll(ctx context.Context) error {
+	if time.Since(y.seen.retriedAt) >= y.o.ReviewEvery {
+		y.seen.retryRefused()
+	}
+	y.seen.resting = maps.Clone(y.seen.refused)
+	err := y.everything(ctx, position{})
+	y.seen.resting = nil
+	if err == nil {
+		y.seen.earlierMissing = y.seen.missing
+		y.seen.missing = map[seenKey]time.Time{}
 	}
 	return err
 }

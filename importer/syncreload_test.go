@@ -1,6 +1,8 @@
 package importer_test
 
 import (
+	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -176,4 +178,127 @@ func TestPollingSuspendsBeforeItDeletes(t *testing.T) {
 	o.DeleteAfter = 300 * time.Millisecond
 	keepSyncing(t, database, n, o)
 	after("DELETE FROM users WHERE id = 6", "", 4)
+}
+
+// watchComparisons returns a function that waits for two more comparisons, and gives the status after them.
+func watchComparisons(t *testing.T, o *importer.SyncOptions) func() importer.SyncStatus {
+	type timedStatus struct {
+		importer.SyncStatus
+		compared time.Time
+	}
+	var last atomic.Pointer[timedStatus]
+	last.Store(&timedStatus{})
+	o.Status = func(s importer.SyncStatus) {
+		if age := time.Duration(s.ComparedSecondsAgo * float64(time.Second)); age > 0 {
+			last.Store(&timedStatus{s, time.Now().Add(-age)})
+		}
+	}
+	return func() importer.SyncStatus {
+		t.Helper()
+		for range 2 {
+			now := time.Now()
+			testwait.Until(t, "the next comparison", func() bool { return last.Load().compared.After(now) })
+		}
+		return last.Load().SyncStatus
+	}
+}
+
+const (
+	namedTables = `CREATE TABLE roles (id int PRIMARY KEY, name text); CREATE TABLE scopes (LIKE roles INCLUDING ALL);
+		CREATE TABLE groups (LIKE roles INCLUDING ALL); CREATE TABLE service_clients (id int PRIMARY KEY, client_id text, name text, client_secret_hash text);
+		CREATE TABLE user_roles AS SELECT 1 AS user_id, 1 AS role_id; CREATE TABLE user_groups AS SELECT 1 AS user_id, 1 AS group_id`
+	namedRows = `INSERT INTO roles VALUES (1, 'editor'); INSERT INTO scopes VALUES (1, 'read:news');
+		INSERT INTO groups VALUES (1, 'staff'); INSERT INTO service_clients VALUES (1, 'billing', 'Billing', 'h')`
+	noNamedRows = "DELETE FROM roles; DELETE FROM scopes; DELETE FROM groups; DELETE FROM service_clients"
+)
+
+func TestPollingKeepsOtherRowsThroughAReload(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, namedTables, namedRows)
+	o := recovering(t, database, importer.SyncPolling, n)
+	o.DeleteAfter, o.ReviewEvery = time.Hour, time.Hour
+	compared := watchComparisons(t, &o)
+	source, err := importer.Open(t.Context(), database, importer.Mapping{Tables: map[string]importer.TableMapping{
+		"groups": {Table: new("groups")}, "user_groups": {Table: new("user_groups")},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop := syncInBackground(t, source, o)
+	compared()
+	for _, step := range []struct {
+		change    string
+		hasAccess bool
+		deleted   int64
+	}{
+		{noNamedRows, false, 0},
+		{namedRows, true, 0},
+		{"UPDATE service_clients SET id = 2; UPDATE roles SET id = 2; UPDATE user_roles SET role_id = 2", true, 1},
+	} {
+		execute(t, database, step.change)
+		if got := compared(); got.Deleted != step.deleted || got.InDoubt {
+			t.Fatalf("%s: %+v", step.change, got)
+		}
+		if c, err := n.Operator().ClientByID(t.Context(), "billing"); err != nil || c.IsActive != step.hasAccess {
+			t.Errorf("%s: the client is active: %v, %v", step.change, c.IsActive, err)
+		}
+		u, err := n.Operator().User(t.Context(), "user1")
+		if err != nil || slices.Contains(u.Roles, "editor") != step.hasAccess || slices.Contains(u.Groups, "staff") != step.hasAccess {
+			t.Errorf("%s: the user has %v and %v, %v", step.change, u.Roles, u.Groups, err)
+		}
+	}
+	if err := stop(); err != nil {
+		t.Fatal(err)
+	}
+
+	o.ReviewEvery = 5 * o.FullEvery
+	stop = syncInBackground(t, source, o)
+	compared()
+	execute(t, database, noNamedRows)
+	testwait.Until(t, "the delay ends", func() bool { return compared().Deleted == 4 })
+	if err := stop(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestRoleAndScopeThatReturnUnderNewIDsStay(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, namedTables, namedRows)
+	o := syncing(t, n)
+	o.Method = importer.SyncPolling
+	caughtUp(t, database, o)
+	execute(t, database, "UPDATE roles SET id = 2; UPDATE scopes SET id = 2; UPDATE user_roles SET role_id = 2")
+	importFrom(t, database, o.Options) // like a poll, it brings new rows and deletes none
+	if got := caughtUp(t, database, o); got.Deleted != 0 || got.Refused != 0 {
+		t.Errorf("under the new IDs: %+v", got)
+	}
+	eventually(t, database, n)
+	execute(t, database, "DELETE FROM roles; DELETE FROM scopes")
+	if got := caughtUp(t, database, o); got.Deleted != 2 {
+		t.Errorf("after their deletion: %+v", got)
+	}
+}
+
+func TestRefusedRowRestsUntilSomethingChanges(t *testing.T) {
+	database, n := tenUsers(t)
+	o := recovering(t, database, importer.SyncPolling, n)
+	o.ReviewEvery = time.Hour
+	compared := watchComparisons(t, &o)
+	keepSyncing(t, database, n, o)
+	execute(t, database, "INSERT INTO users SELECT 11, username, password_hash FROM users WHERE id = 1")
+	compared()
+	cursor := func() string { // each batch of rows moves it
+		state, err := n.Operator().ImportState(t.Context(), o.Name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return state.Cursor
+	}
+	before := cursor()
+	if got := compared(); got.Refused == 0 || cursor() != before {
+		t.Errorf("the cursor went from %s to %s: %+v", before, cursor(), got)
+	}
+	all := countUsers(t, n)
+	execute(t, database, "UPDATE users SET username = 'other' WHERE id = 1")
+	testwait.Until(t, "the refused user arrives", func() bool { return countUsers(t, n) == all+1 })
 }

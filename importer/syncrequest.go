@@ -144,18 +144,21 @@ func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold boo
 	if err != nil {
 		return nil, err
 	}
+	if answer.Created+answer.Updated+answer.Deleted > 0 {
+		y.seen.retryRefused()
+	}
 	later := 0 // rows that were refused for now
 	defer func() { y.status.set(func(s *SyncStatus) { s.Refused -= int64(later) }) }()
 	named := b.byKey(answer.Notes)
 	for i, n := range answer.Notes {
 		if y.held != nil && slices.Contains(b.request.Deleted, api.ImportDeleted{Kind: n.Kind, ID: n.ID}) && n.Outcome == api.ImportRefused && mayBeHeld(n.Kind) {
-			delete(news, seenKey{n.Kind, n.ID}) // it is sent again
+			y.seen.withdraw(news, seenKey{n.Kind, n.ID}) // it is sent again
 			y.held[api.ImportDeleted{Kind: n.Kind, ID: n.ID}] = true
 			later++
 			continue // deleteHeld retries once the referring rows have been sent
 		}
 		if n.Outcome == api.ImportRefused {
-			delete(news, seenKey{n.Kind, n.ID})
+			y.seen.withdraw(news, seenKey{n.Kind, n.ID})
 			y.seen.noteRefused(seenKey{n.Kind, n.ID})
 		}
 		if b.request.RowsMissing && n.Outcome == api.ImportUnchanged && y.seen != nil && !y.o.UntilIdle {

@@ -1,0 +1,130 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// A comparison may fall between the two steps of a reload, and a deleted row returns without what it got in Keystone. This file keeps
+// clients, roles, scopes and groups through a reload. For users, see sortGoneUsers.
+
+// comparisonInterval is longer while the cluster can't delay the deletion of users, so that a comparison rarely meets a reload.
+func (y *syncer) comparisonInterval() time.Duration {
+	if y.send.commands < iam.DelayedDeletionsSince {
+		return max(y.o.FullEvery, y.o.ReviewEvery)
+	}
+	return y.o.FullEvery
+}
+
+// postponeDeletions returns the rows to delete now, and disables the clients that wait. No row outlives its source by much more
+// than ReviewEvery. The first comparison postpones nothing, or frequent restarts would keep a row for ever.
+func (y *syncer) postponeDeletions(ctx context.Context, s *tableSpec, ids []string) (due []string, err error) {
+	delay := y.o.ReviewEvery - y.o.FullEvery
+	mayWait := y.delaysDeletions() && y.seen.earlierMissing != nil && len(y.doubts) == 0 && !y.o.DeleteMissing && !y.source.exported
+	if !mayWait || len(ids) == 0 || (s != clientsShape && !mayBeHeld(s.kind)) {
+		return ids, nil
+	}
+	hasNoRow, err := y.read.withoutRow(ctx, s, ids, "")
+	if err != nil {
+		return nil, err
+	}
+	successors, err := y.successorsOf(ctx, s, ids)
+	if err != nil {
+		return nil, err
+	}
+	var clients []string
+	for _, id := range ids {
+		key := seenKey{s.kind, id}
+		y.seen.missing[key] = cmp.Or(y.seen.earlierMissing[key], time.Now())
+		// A new role or scope takes over the old one. Its holders' rows have not changed, so a deletion would leave them without it.
+		isRenamed := y.seen.rows[seenKey{s.kind, successors[id]}] > deletedDigest
+		isInTheWay := successors[id] != "" && (s == clientsShape || isRenamed)
+		if !hasNoRow[id] || isInTheWay || time.Since(y.seen.missing[key]) >= delay {
+			due = append(due, id)
+		} else if s == clientsShape {
+			clients = append(clients, id)
+		}
+	}
+	for chunk := range slices.Chunk(clients, y.o.Batch) {
+		if _, err := y.ship(ctx, &batch{request: api.ImportRequest{BlockedClients: chunk}}, api.ConflictSkip, false); err != nil {
+			return nil, err
+		}
+	}
+	return due, nil
+}
+
+// withoutTakenOver leaves out the missing roles or scopes whose name has already been imported under a new ID. The new row has then
+// taken over the cluster's row, which must stay.
+func (y *syncer) withoutTakenOver(ctx context.Context, s *tableSpec, missing, imported []string) (gone []string, err error) {
+	successors, err := y.successorsOf(ctx, s, missing)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range missing {
+		if slices.Contains(imported, successors[id]) {
+			ownName, err := y.nameInCluster(ctx, s, successors[id])
+			if err != nil {
+				return nil, err
+			}
+			if ownName == "" {
+				continue
+			}
+		}
+		gone = append(gone, id)
+	}
+	return gone, nil
+}
+
+// successorsOf maps the IDs of missing rows to those of the source's rows that have their names now. For groups, see goneGroups.
+func (y *syncer) successorsOf(ctx context.Context, s *tableSpec, ids []string) (map[string]string, error) {
+	successors := map[string]string{}
+	if len(ids) == 0 || s == groupsShape {
+		return successors, nil
+	}
+	byName, err := y.read.idsByName(ctx, y.source.tables[s])
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		var name string
+		if s == clientsShape {
+			name = y.seen.clientNames[id]
+		} else if name, err = y.nameInCluster(ctx, s, id); err != nil {
+			return nil, err
+		}
+		if name != "" {
+			successors[id] = byName[name]
+		}
+	}
+	return successors, nil
+}
+
+// idsByName reads the source's clients, roles or scopes, with the names and IDs that an import gives them.
+func (r *reader) idsByName(ctx context.Context, t *table) (map[string]string, error) {
+	ids := map[string]string{}
+	return ids, r.steadily(ctx, func(conn *pgx.Conn) error {
+		all, err := r.collect(ctx, conn, t, "SELECT "+t.selected()+" FROM "+t.sql()+" WHERE true"+t.held(), pgx.QueryResultFormats{pgx.TextFormatCode})
+		if err != nil {
+			return err
+		}
+		if err := r.nameRows(ctx, conn, t, all); err != nil {
+			return err
+		}
+		for _, one := range all {
+			key, _ := one.value("id")
+			if t.tableSpec == clientsShape {
+				ids[one.client().ClientID] = t.clusterID(key)
+			} else {
+				ids[one.named()] = t.clusterID(key)
+			}
+		}
+		return nil
+	})
+}
