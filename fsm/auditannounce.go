@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
