@@ -90,7 +90,7 @@ func (g historyGuard) StoreLogs(entries []*raft.Log) error {
 
 // DeleteRange implements raft.LogStore. Compaction never reaches the end of the log, so a range that does is being replaced.
 func (g historyGuard) DeleteRange(first, last uint64) error {
-	applied := g.node.Applied()
+	applied := g.node.everApplied()
 	if r := g.node.members.raft.Load(); r != nil {
 		applied = max(applied, r.AppliedIndex()) // includes the entries on their way to the state machine
 	}

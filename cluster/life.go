@@ -48,7 +48,8 @@ func (n *Node) resume(ctx context.Context) error {
 	if err := n.awaitState(ctx); err != nil {
 		return err
 	}
-	n.uncompared.Store(n.Applied())
+	n.appliedEarlier.Store(n.log.readAppliedMark())
+	n.uncompared.Store(n.everApplied())
 	return n.open(nil)
 }
 

@@ -50,6 +50,8 @@ type Node struct {
 	started      iam.Time
 	clockOffset  atomic.Int64  // see ClockOffset
 	uncompared   atomic.Uint64 // the index that compareHistory has yet to ask about; 0: none
+	// appliedEarlier is the last entry that was applied before this start.
+	appliedEarlier atomic.Uint64
 
 	closed     chan struct{} // closed as soon as Close begins
 	closeOnce  sync.Once

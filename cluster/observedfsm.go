@@ -15,17 +15,21 @@ const slowApply = 2 * time.Second
 
 var errApplyStuck = errors.New("this node is still applying earlier changes")
 
-// observedFSM tells the node how long the state machine needs, and which membership it has applied.
+// observedFSM tells the node how long the state machine needs, and which entry and membership it has applied.
 type observedFSM struct {
 	trimmingFSM
 	timer   *applyTimer
 	members *members
+	file    *raftLog
 }
 
 // ApplyBatch implements raft.BatchingFSM.
 func (f observedFSM) ApplyBatch(entries []*raft.Log) []any {
 	f.timer.begin()
 	defer f.timer.end()
+	if len(entries) > 0 { // first, because a change can be confirmed as soon as it is applied
+		f.file.markApplied(entries[len(entries)-1])
+	}
 	responses := f.trimmingFSM.ApplyBatch(entries)
 	for _, entry := range slices.Backward(entries) {
 		if entry.Type == raft.LogConfiguration {

@@ -77,7 +77,7 @@ func startRaft(c *raft.Config, machine *fsm.FSM, l historyGuard, snapshots raft.
 			return nil, fmt.Errorf("the first log entry cannot be written: %w", err)
 		}
 	}
-	observed := observedFSM{trimmingFSM{machine, cached}, &l.node.applying, l.node.members}
+	observed := observedFSM{trimmingFSM{machine, cached}, &l.node.applying, l.node.members, l.raftLog}
 	if err := observed.members.loadCommitted(machine.Store); err != nil {
 		return nil, fmt.Errorf("the members of the cluster cannot be read: %w", err)
 	}

@@ -184,6 +184,11 @@ func TestFirstMachineIsRolledBackTwice(t *testing.T) {
 
 // Raft can't prevent this loss: the only other disk with the revocation went back in time.
 func TestLostRevocationIsReported(t *testing.T) {
+	t.Run("after a stop", func(t *testing.T) { loseRevocation(t, func(m *machine) { m.Stop() }) })
+	t.Run("after a crash", func(t *testing.T) { loseRevocation(t, func(m *machine) { m.world.cutPower(m) }) })
+}
+
+func loseRevocation(t *testing.T, stop func(*machine)) {
 	simulate(t, 3, func(w *world) {
 		w.stopUsers()
 		rolled, witness, absent := w.machines[0], w.machines[1], w.machines[2]
@@ -193,7 +198,7 @@ func TestLostRevocationIsReported(t *testing.T) {
 		s := w.takeSnapshot()
 		absent.Stop()
 		w.must(witness.public.post(base+"/auth/revoke", token, api.RevokeRequest{Token: token}, nil))
-		witness.Stop()
+		stop(witness)
 		rolled.Stop()
 		s.restoreOn(rolled)
 		rolled.Start()
