@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -54,6 +55,41 @@ func TestProviderChanges(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestOutsiderHasNoAccessUntilTheNextSignIn(t *testing.T) {
+	m := peopled(t)
+	p := provider(1, "acme")
+	p.Kind, p.Issuer, p.Secret = iam.ProviderGoogle, "https://accounts.google.com", []byte{1}
+	m.do(&PutProvider{Provider: p})
+	cat := theirs(3, "cat", iam.UnusableHash)
+	importInto(m).bring(people(cat))
+	for subject, user := range map[string]iam.ID{"bob": bob, "cat": cat.User.ID} {
+		connect := link(user, subject)
+		connect.Link.Account = subject + "@partner.example"
+		m.do(connect)
+	}
+	expect := func(after string, hasAccess bool) {
+		t.Helper()
+		outsider, withPassword := m.userOf(cat.User.ID), m.userOf(bob)
+		m.view(func(r *store.Reader) {
+			if access.HasAccess(r, outsider, m.now) != hasAccess || !access.HasAccess(r, withPassword, m.now) {
+				t.Errorf("after %s: cat has %q, and bob %q", after, access.WhyNoAccess(r, outsider, m.now), access.WhyNoAccess(r, withPassword, m.now))
+			}
+		})
+	}
+	p.Organizations = []string{"example.org", "partner.example"}
+	m.do(&PutProvider{Provider: p})
+	expect("a limit that includes the partner", true)
+	p.Organizations = []string{"example.org"}
+	m.do(&PutProvider{Provider: p})
+	expect("a limit without the partner", false)
+	before := m.userOf(cat.User.ID).Version
+	m.do(signInBy(m, cat.User.ID, 1, viaProvider("cat", false))) // as after the partner has renamed its domain
+	expect("a sign-in", true)
+	if m.userOf(cat.User.ID).Version == before {
+		t.Error("the user has the same version, so sites would not hear of the return")
 	}
 }
 

@@ -124,6 +124,10 @@ func (p Proof) spend(tx *store.Tx, m Meta, u *iam.User) {
 	case ByProvider:
 		if link, ok := tx.Link(u.ID, p.Provider); ok {
 			link.LastUsed = m.At
+			if link.Excluded {
+				link.Excluded = false
+				u.Version = m.Index // so that caches and sites follow
+			}
 			tx.PutLink(link)
 		}
 		return

@@ -238,7 +238,7 @@ func (*ContinueSignOut) Validate() error { return nil }
 
 func (c *ContinueSignOut) apply(tx *store.Tx, m Meta) (any, error) {
 	if p, ok := tx.Provider(c.Provider); ok && p.SignOut != nil {
-		p.SignOut = advanceSignOut(tx, m, p.ID, *p.SignOut)
+		p.SignOut = advanceSignOut(tx, m, p, *p.SignOut)
 		tx.PutProvider(p)
 	}
 	return nil, nil
@@ -255,14 +255,15 @@ func beginSignOut(tx *store.Tx, m Meta, old, p iam.Provider) *iam.ProviderSignOu
 	}
 	voidPending(tx, m, p.ID)
 	drops := m.Version >= access.MembershipTermsSince && (access.AdmitsFewerOrganizations(old, p) || (old.SignOut != nil && old.SignOut.DropMemberships))
-	return advanceSignOut(tx, m, p.ID, iam.ProviderSignOut{Kind: kind, DropMemberships: drops})
+	return advanceSignOut(tx, m, p, iam.ProviderSignOut{Kind: kind, DropMemberships: drops})
 }
 
 // maxSignOutWork is the number of changed rows at which a command stops signing out users. One user may add 1,300 more.
 const maxSignOutWork = 700
 
 // advanceSignOut signs out the next users of a provider. It returns what is left to do, or nil.
-func advanceSignOut(tx *store.Tx, m Meta, provider iam.ID, progress iam.ProviderSignOut) *iam.ProviderSignOut {
+func advanceSignOut(tx *store.Tx, m Meta, p iam.Provider, progress iam.ProviderSignOut) *iam.ProviderSignOut {
+	provider := p.ID
 	users, begun := tx.LinkedUsers(provider, progress.After, maxUnlinked), tx.Changed()
 	for _, user := range users {
 		if tx.Changed()-begun >= maxSignOutWork {
@@ -270,6 +271,7 @@ func advanceSignOut(tx *store.Tx, m Meta, provider iam.ID, progress iam.Provider
 		}
 		if progress.DropMemberships {
 			dropMembershipsFrom(tx, m, user, provider)
+			excludeOutsider(tx, m, user, p)
 		}
 		if progress.Kind == iam.CredentialProvider {
 			withdrawOwner(tx, m, user, provider)
@@ -283,4 +285,16 @@ func advanceSignOut(tx *store.Tx, m Meta, provider iam.ID, progress iam.Provider
 		return &progress
 	}
 	return nil
+}
+
+// ruleOutsidersLoseTheProvider: for the people of an organization that a provider stops admitting, it counts as disabled.
+const ruleOutsidersLoseTheProvider versionRule = 9
+
+func excludeOutsider(tx *store.Tx, m Meta, user iam.ID, p iam.Provider) {
+	u, _ := tx.User(user)
+	link, linked := tx.Link(user, p.ID)
+	if m.Has(ruleOutsidersLoseTheProvider) && linked && !access.AdmitsOrganizationOf(p, link, u) {
+		link.Excluded = true
+		tx.PutLink(link)
+	}
 }

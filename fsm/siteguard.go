@@ -192,6 +192,8 @@ func narrowedBy(before, after *store.Reader, written any) (subject iam.ID, narro
 	case iam.Client:
 		old, existed := before.Client(row.ID)
 		return row.ID, existed && clientAllowsLess(old, row)
+	case iam.Link:
+		return row.User, row.Excluded
 	case iam.Provider: // the memberships that it backs are suspended
 		old, _ := before.Provider(row.ID)
 		return AllSites, !old.Disabled && row.Disabled

@@ -52,6 +52,7 @@ var notCarried = map[string]string{
 	"Link.Subgroups":           "the other cluster asks the directory itself",
 	"Link.Checksum":            "likewise",
 	"Link.Answered":            logIndex,
+	"Link.Excluded":            "the other cluster has its own providers",
 	"Link.LastUsed":            "the import connects the account anew",
 
 	"PosixIdentity.SourceMark": "is about one import",

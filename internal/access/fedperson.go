@@ -68,7 +68,7 @@ func showsFormerProvider(r *store.Reader, u iam.User) bool {
 func hasEnabledLink(r *store.Reader, user iam.ID) bool {
 	return slices.ContainsFunc(r.LinksOf(user), func(l iam.Link) bool {
 		p, exists := r.Provider(l.Provider)
-		return exists && !p.Disabled
+		return exists && !p.Disabled && !l.Excluded
 	})
 }
 

@@ -77,9 +77,14 @@ func isOutsiderAtEveryProvider(r *store.Reader, u iam.User) bool {
 	links := r.LinksOf(u.ID)
 	isAdmitted := func(l iam.Link) bool {
 		p, exists := r.Provider(l.Provider)
-		return exists && !p.Disabled && (len(p.Organizations) == 0 || slices.Contains(p.Organizations, organizationOf(p, l, u)))
+		return exists && !p.Disabled && AdmitsOrganizationOf(p, l, u)
 	}
 	return len(links) > 0 && needsProvider(r, u) && !slices.ContainsFunc(links, isAdmitted)
+}
+
+// AdmitsOrganizationOf tells whether a connected account belongs to one of the provider's organizations, as far as Keystone knows.
+func AdmitsOrganizationOf(p iam.Provider, l iam.Link, u iam.User) bool {
+	return len(p.Organizations) == 0 || slices.Contains(p.Organizations, organizationOf(p, l, u))
 }
 
 // organizationOf returns the Microsoft tenant of a connected account. Google's domain is not stored, so that of the address stands for it.

@@ -197,6 +197,8 @@ type Link struct {
 	// Subgroups are the DNs of the nested directory groups through which the person has roles, one a line. If a role is lost, they tell a
 	// removal from a subgroup that was only hidden.
 	Subgroups string `cbor:"1192,keyasint,omitempty" since:"7"`
+	// Excluded says that the provider was limited to organizations other than the person's. Their next sign-in with it ends that.
+	Excluded bool `cbor:"1961,keyasint,omitempty" since:"9"`
 }
 
 // MaxSubgroupsSize bounds Link.Subgroups, in bytes.
