@@ -82,7 +82,8 @@ type ImportRequest struct {
 	SuspendDisabled bool `json:"suspend_disabled,omitempty"`
 	// Set to true if the rows of `blocked_users` are gone. That also suspends users whom an administrator enabled despite an unreadable row.
 	RowsMissing bool `json:"rows_missing,omitempty"`
-	// With `rows_missing`: set to true if you will delete these users unless their rows return. Keystone only remembers that, in `awaiting_deletion`.
+	// With `rows_missing`: set to true if you will delete these users or clients unless their rows return. Keystone remembers that in
+	// `awaiting_deletion`, and keeps the clients' API keys meanwhile.
 	DeletesLater bool `json:"deletes_later,omitempty"`
 	// Changes the field `sync` of the import's progress.
 	Sync *ImportSync `json:"sync,omitzero"`

@@ -167,6 +167,14 @@ func replaceClient(tx *store.Tx, m Meta, old iam.Client, n *iam.Client) (revoked
 	return revoked
 }
 
+// sparePeoplesKeys lets people's keys for a client outlast the sessions that this command is about to end.
+func sparePeoplesKeys(tx *store.Tx, m Meta, c iam.Client) {
+	marks := tx.RuleMarks(c.ID)
+	marks.APIKeys = access.KeysValidFrom(&tx.Reader, &c)
+	marks.Returned = m.Index
+	tx.PutRuleMarks(marks)
+}
+
 // endsLogins tells whether people's sessions through the old client cannot go on: they may have been opened in a way that is
 // not allowed any more. An authorization code may have been sent to an address that was taken away, and a third party needs a
 // consent that nobody was asked for.

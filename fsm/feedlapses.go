@@ -200,10 +200,7 @@ func (f feeding) signingOut(was, is iam.FedRow) Meta {
 func (f feeding) revokeFedClient(c iam.Client, was, is iam.FedRow) {
 	m := f.signingOut(was, is)
 	if m.suspendsKeys {
-		marks := f.tx.RuleMarks(c.ID)
-		marks.APIKeys = access.KeysValidFrom(&f.tx.Reader, &c)
-		marks.Returned = m.Index
-		f.tx.PutRuleMarks(marks)
+		sparePeoplesKeys(f.tx, m, c)
 	}
 	_, _ = (&RevokeIssued{Client: c.ClientID}).apply(f.tx, m) // which refuses nothing
 	f.audit("client.revoked", c.ClientID)

@@ -55,7 +55,7 @@ type ImportBatch struct {
 	SuspendDisabled bool `cbor:"1548,keyasint,omitempty" since:"8"`
 	// RowsMissing says that the rows in Blocked are gone, not unreadable.
 	RowsMissing bool `cbor:"1551,keyasint,omitempty" since:"8"`
-	// DeletesLater marks the users in Blocked, so that any later sync can tell them from missing users who are to be kept.
+	// DeletesLater marks the accounts in Blocked, so that a later sync can tell them from those to keep. Clients keep their keys.
 	DeletesLater bool `cbor:"1960,keyasint,omitempty" since:"9"`
 	// Sync, ConfirmedCopy and Restrictions change those fields of iam.Import.
 	Sync          *iam.ImportSync `cbor:"1541,keyasint,omitempty" since:"8"`

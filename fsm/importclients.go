@@ -299,6 +299,9 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 		c.ClientID = renamed
 	}
 	b.followClientLockDown(old, &c)
+	if rec.AwaitsDeletion {
+		b.settleKeysOfReturnedClient(old, c)
+	}
 	outcome := b.putClient(old, c, exists)
 	if b.unusable(c.SecretHash) && outcome != iam.ImportUnchanged {
 		b.note("client_secret_hash", b.m.wording("it cannot be verified: a new secret must be made",

@@ -228,6 +228,11 @@ func (b *importing) disableBlockedUser(account BlockedAccount) {
 func (b *importing) disableBlockedClient(account BlockedAccount) {
 	rec, known := b.known(iam.ImportClient, account.ID)
 	old, _ := b.tx.Client(account.ID)
+	if known && rec.AwaitsDeletion && account.Disabled {
+		b.settleKeysOfReturnedClient(old, old)
+		rec.AwaitsDeletion = false
+		b.remember(rec)
+	}
 	var status []byte
 	if account.Disabled {
 		status = partsOfClient(ImportedClient{}).marks
@@ -237,7 +242,12 @@ func (b *importing) disableBlockedClient(account BlockedAccount) {
 	}
 	c := old
 	c.Active = false
-	b.putClient(old, c, true)
+	rec.AwaitsDeletion = b.batch.DeletesLater
+	if rec.AwaitsDeletion {
+		b.suspendMissingClient(old, c)
+	} else {
+		b.putClient(old, c, true)
+	}
 	rec.Marks = withMarksOf(rec.Marks, status, clientActive)
 	b.remember(rec)
 	b.noteBlocked(account.ImportedKey)

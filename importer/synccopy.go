@@ -164,9 +164,9 @@ func (y *syncer) missingRows(ctx context.Context, s *tableSpec) (missing []strin
 		return nil, 0, &clusterError{err}
 	}
 	gone, err := y.read.withoutRow(ctx, s, ids, y.source.tables[s].held())
-	missing = slices.Sorted(maps.Keys(gone))
-	if err == nil && (s == rolesShape || s == scopesShape) {
-		missing, err = y.withoutTakenOver(ctx, s, missing, ids)
+	if err != nil {
+		return nil, 0, err
 	}
+	missing, err = y.withoutTakenOver(ctx, s, slices.Sorted(maps.Keys(gone)))
 	return missing, len(ids), err
 }

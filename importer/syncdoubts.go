@@ -69,17 +69,17 @@ func (y *syncer) warnOnce(subject, text string) {
 	}
 }
 
-// holdBack takes out of a request whatever the doubts forbid. It returns the users to suspend instead of deleting them.
-func (y *syncer) holdBack(r *api.ImportRequest) (suspended []string) {
+// holdBack takes out of a request whatever the doubts forbid. It returns the users and clients to suspend instead of deleting them.
+func (y *syncer) holdBack(r *api.ImportRequest) (users, clients []string) {
 	if len(y.doubts) == 0 {
-		return nil
+		return nil, nil
 	}
 	r.Deleted = slices.DeleteFunc(r.Deleted, func(d api.ImportDeleted) bool {
 		switch d.Kind {
 		case usersShape.kind:
-			suspended = append(suspended, d.ID)
+			users = append(users, d.ID)
 		case clientsShape.kind:
-			r.BlockedClients = append(r.BlockedClients, d.ID)
+			clients = append(clients, d.ID)
 		}
 		return d.Kind != tokensShape.kind
 	})
@@ -91,11 +91,11 @@ func (y *syncer) holdBack(r *api.ImportRequest) (suspended []string) {
 		r.WithholdGains = true
 		r.TrustPasswords = y.doubts[iam.SyncDoubtsCopy] == nil // a copy may have old passwords, or those of a test
 	default: // an earlier release can withhold only the gains of users
-		users := slices.Concat(r.Users, r.RefusedUsers)
+		refused := slices.Concat(r.Users, r.RefusedUsers)
 		dropAllButBlocks(r)
-		r.RefusedUsers = users
+		r.RefusedUsers = refused
 	}
-	return suspended
+	return users, clients
 }
 
 // isDisabled tells whether the row says beyond doubt that its user can't sign in.

@@ -325,6 +325,12 @@ func (y *syncer) updated(ctx context.Context, since time.Time) error {
 			}
 		}
 	}
+	for s := range gone {
+		var err error
+		if gone[s], err = y.withoutTakenOver(ctx, s, gone[s]); err != nil {
+			return err
+		}
+	}
 	if err := p.deleteKeys(ctx, gone); err != nil {
 		return err
 	}

@@ -43,32 +43,40 @@ func (y *syncer) postponeDeletions(ctx context.Context, s *tableSpec, ids []stri
 	for _, id := range ids {
 		key := seenKey{s.kind, id}
 		y.seen.missing[key] = cmp.Or(y.seen.earlierMissing[key], time.Now())
-		// A new role or scope takes over the old one. Its holders' rows have not changed, so a deletion would leave them without it.
-		isRenamed := y.seen.rows[seenKey{s.kind, successors[id]}] > deletedDigest
-		isInTheWay := successors[id] != "" && (s == clientsShape || isRenamed)
+		isInTheWay := successors[id] != ""
 		if !hasNoRow[id] || isInTheWay || time.Since(y.seen.missing[key]) >= delay {
 			due = append(due, id)
 		} else if s == clientsShape {
 			clients = append(clients, id)
 		}
 	}
-	for chunk := range slices.Chunk(clients, y.o.Batch) {
-		if _, err := y.ship(ctx, &batch{request: api.ImportRequest{BlockedClients: chunk}}, api.ConflictSkip, false); err != nil {
-			return nil, err
-		}
-	}
-	return due, nil
+	return due, y.suspendMissingClients(ctx, clients)
 }
 
-// withoutTakenOver leaves out the missing roles or scopes whose name has already been imported under a new ID. The new row has then
-// taken over the cluster's row, which must stay.
-func (y *syncer) withoutTakenOver(ctx context.Context, s *tableSpec, missing, imported []string) (gone []string, err error) {
+// suspendMissingClients disables clients, whose keys work again if their rows return.
+func (y *syncer) suspendMissingClients(ctx context.Context, ids []string) error {
+	keepsKeys := y.send.commands >= iam.DelayedDeletionsSince
+	for chunk := range slices.Chunk(ids, y.o.Batch) {
+		b := &batch{request: api.ImportRequest{BlockedClients: chunk, RowsMissing: keepsKeys, DeletesLater: keepsKeys}}
+		if _, err := y.ship(ctx, b, api.ConflictSkip, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withoutTakenOver leaves out the missing roles or scopes whose name the source has under a new ID. The new row takes over the cluster's
+// row, which must stay: its holders' rows have not changed, so a deletion would leave them without it.
+func (y *syncer) withoutTakenOver(ctx context.Context, s *tableSpec, missing []string) (gone []string, err error) {
+	if s != rolesShape && s != scopesShape {
+		return missing, nil
+	}
 	successors, err := y.successorsOf(ctx, s, missing)
 	if err != nil {
 		return nil, err
 	}
 	for _, id := range missing {
-		if slices.Contains(imported, successors[id]) {
+		if successors[id] != "" {
 			ownName, err := y.nameInCluster(ctx, s, successors[id])
 			if err != nil {
 				return nil, err
@@ -80,6 +88,20 @@ func (y *syncer) withoutTakenOver(ctx context.Context, s *tableSpec, missing, im
 		gone = append(gone, id)
 	}
 	return gone, nil
+}
+
+// planRolesAndScopes replaces the deleted roles and scopes of a round with those that can go now. After a takeover, the source's key no
+// longer leads to the cluster's row.
+func (y *syncer) planRolesAndScopes(ctx context.Context, gone map[*tableSpec][]string) (err error) {
+	for _, s := range []*tableSpec{rolesShape, scopesShape} {
+		if len(gone[s]) == 0 {
+			continue
+		}
+		if gone[s], _, err = y.missingRows(ctx, s); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // successorsOf maps the IDs of missing rows to those of the source's rows that have their names now. For groups, see goneGroups.
@@ -96,7 +118,7 @@ func (y *syncer) successorsOf(ctx context.Context, s *tableSpec, ids []string) (
 		var name string
 		if s == clientsShape {
 			name = y.seen.clientNames[id]
-		} else if name, err = y.nameInCluster(ctx, s, id); err != nil {
+		} else if name, err = y.nameInCluster(ctx, s, y.source.tables[s].clusterID(id)); err != nil {
 			return nil, err
 		}
 		if name != "" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
@@ -226,6 +227,10 @@ func TestPollingKeepsOtherRowsThroughAReload(t *testing.T) {
 	}
 	stop := syncInBackground(t, source, o)
 	compared()
+	billing := client.KeyOwner{Client: "billing"}
+	if _, err := n.Operator().CreateAPIKey(t.Context(), billing, api.APIKeyRequest{Name: "job"}); err != nil {
+		t.Fatal(err)
+	}
 	for _, step := range []struct {
 		change    string
 		hasAccess bool
@@ -241,6 +246,9 @@ func TestPollingKeepsOtherRowsThroughAReload(t *testing.T) {
 		}
 		if c, err := n.Operator().ClientByID(t.Context(), "billing"); err != nil || c.IsActive != step.hasAccess {
 			t.Errorf("%s: the client is active: %v, %v", step.change, c.IsActive, err)
+		}
+		if list, err := n.Operator().APIKeys(t.Context(), billing); err != nil || len(list.APIKeys) != 1-int(step.deleted) {
+			t.Errorf("%s: the client has the keys %v, %v", step.change, list, err)
 		}
 		u, err := n.Operator().User(t.Context(), "user1")
 		if err != nil || slices.Contains(u.Roles, "editor") != step.hasAccess || slices.Contains(u.Groups, "staff") != step.hasAccess {
@@ -262,20 +270,35 @@ func TestPollingKeepsOtherRowsThroughAReload(t *testing.T) {
 }
 
 func TestRoleAndScopeThatReturnUnderNewIDsStay(t *testing.T) {
-	database, n := tenUsers(t)
-	execute(t, database, namedTables, namedRows)
-	o := syncing(t, n)
-	o.Method = importer.SyncPolling
-	caughtUp(t, database, o)
-	execute(t, database, "UPDATE roles SET id = 2; UPDATE scopes SET id = 2; UPDATE user_roles SET role_id = 2")
-	importFrom(t, database, o.Options) // like a poll, it brings new rows and deletes none
-	if got := caughtUp(t, database, o); got.Deleted != 0 || got.Refused != 0 {
-		t.Errorf("under the new IDs: %+v", got)
-	}
-	eventually(t, database, n)
-	execute(t, database, "DELETE FROM roles; DELETE FROM scopes")
-	if got := caughtUp(t, database, o); got.Deleted != 2 {
-		t.Errorf("after their deletion: %+v", got)
+	for name, c := range map[string]struct {
+		method       string
+		importsFirst bool // like a poll, an import brings new rows and deletes none
+	}{
+		"after a poll":    {importer.SyncPolling, true},
+		"in a comparison": {importer.SyncPolling, false},
+		"in the log":      {importer.SyncLogical, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			database, n := tenUsers(t)
+			execute(t, database, namedTables, namedRows, "ALTER TABLE user_roles ADD PRIMARY KEY (user_id, role_id)")
+			o := syncing(t, n)
+			o.Method = c.method
+			caughtUp(t, database, o)
+			for range 2 {
+				execute(t, database, "UPDATE roles SET id = id + 1; UPDATE scopes SET id = id + 1; UPDATE user_roles SET role_id = role_id + 1")
+				if c.importsFirst {
+					importFrom(t, database, o.Options)
+				}
+				if got := caughtUp(t, database, o); got.Deleted != 0 || got.Refused != 0 {
+					t.Errorf("under the new IDs: %+v", got)
+				}
+				eventually(t, database, n)
+			}
+			execute(t, database, "DELETE FROM roles; DELETE FROM scopes")
+			if got := caughtUp(t, database, o); got.Deleted != 2 {
+				t.Errorf("after their deletion: %+v", got)
+			}
+		})
 	}
 }
 

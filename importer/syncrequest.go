@@ -127,7 +127,11 @@ func (y *syncer) remember(refused []rowKey) {
 // ship sends a batch and returns the rows that were refused because of a conflict. With hold, the caller will resend these rows,
 // so their notes are not reported yet.
 func (y *syncer) ship(ctx context.Context, b *batch, onConflict string, hold bool) (waits []rowKey, err error) {
-	if err := y.suspendMissing(ctx, y.holdBack(&b.request), false); err != nil {
+	users, clients := y.holdBack(&b.request)
+	if err := y.suspendMissing(ctx, users, false); err != nil {
+		return nil, err
+	}
+	if err := y.suspendMissingClients(ctx, clients); err != nil {
 		return nil, err
 	}
 	news := y.seen.sift(&b.request)

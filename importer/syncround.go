@@ -275,6 +275,9 @@ func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []rowKey) error
 	if err := y.planGroups(ctx, conn, ids, gone); err != nil {
 		return err
 	}
+	if err := y.planRolesAndScopes(ctx, gone); err != nil {
+		return err
+	}
 	p := &request{y: y, single: named <= y.o.Batch}
 	if err := p.deleteKeys(ctx, gone); err != nil {
 		return err

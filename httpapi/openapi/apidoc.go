@@ -758,7 +758,7 @@ var apiDoc = map[string]string{
 	"ImportRequest.confirmed_copy":                       "Changes the field `confirmed_copy` of the import's progress.",
 	"ImportRequest.count_sign_ins":                       "Set to true to get the field `sign_ins` in the response.",
 	"ImportRequest.cursor":                               "The import's position after this batch. Keystone stores this cursor together with the rows.",
-	"ImportRequest.deletes_later":                        "With `rows_missing`: set to true if you will delete these users unless their rows return. Keystone only remembers that, in `awaiting_deletion`.",
+	"ImportRequest.deletes_later":                        "With `rows_missing`: set to true if you will delete these users or clients unless their rows return. Keystone remembers that in `awaiting_deletion`, and keeps the clients' API keys meanwhile.",
 	"ImportRequest.dry_run":                              "Set to true to report the changes without making them. A dry run ignores the cursor. Because nothing is saved, a batch can't refer to rows that you sent only in an earlier dry run.",
 	"ImportRequest.exact_roles":                          "Set to true to give users only the roles in their rows, whatever KEYSTONE_IMPORT_DEFAULT_ROLE says.",
 	"ImportRequest.expected_suspensions":                 "How many users all batches of this run would suspend, as dry runs have shown. If that exceeds the limit, no batch suspends anybody.",

@@ -130,7 +130,7 @@ type Imported struct {
 	SuspendedWithRow bool `cbor:"1552,keyasint,omitempty"`
 	// Missing says that the import has kept the user although their row is gone.
 	Missing bool `cbor:"1549,keyasint,omitempty"`
-	// AwaitsDeletion says that a sync will delete the user unless their row returns.
+	// AwaitsDeletion says that a sync will delete the user or client unless the row returns.
 	AwaitsDeletion bool `cbor:"1960,keyasint,omitempty"`
 	// LeftFactor says that the user is known to have had a second factor at the source, which was not imported.
 	LeftFactor bool `cbor:"1271,keyasint,omitempty"`
