@@ -70,8 +70,16 @@ func TestLimitsSpareRevocations(t *testing.T) {
 			{"an ordinary change", s.asRoot(patch("/admin/users/alice", `{"first_name":"A"}`)), 429, nil, nil},
 			{"a session", s.asRoot(remove("/admin/sessions/" + s.user.SessionID)), spared(200), nil, nil},
 			{"a lock-down", s.asRoot(post("/admin/users/alice/lock-down", "")), spared(200), nil, nil},
+			{"a deletion", s.asRoot(remove("/admin/users/alice")), spared(200), nil, nil},
 			{"all tokens", s.asRoot(post("/admin/cluster/epoch", `{"reason":"test"}`)), spared(201), nil, nil},
 		})
+	})
+}
+
+func TestLimitsSpareTheEndOfAllOwnSessions(t *testing.T) {
+	underBothLimits(t, func(s *stack, spared func(int) int) {
+		s.exhaust(100, 404, remove("/sessions/none").as(s.user.AccessToken))
+		s.run([]scenario{{"all sessions", remove("/sessions").as(s.user.AccessToken), spared(200), nil, nil}})
 	})
 }
 

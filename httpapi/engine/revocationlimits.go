@@ -28,12 +28,14 @@ func (x *Exchange) endsAccess() bool {
 		return true
 	case BasePath + "/auth/logout":
 		return x.Caller.Claims != nil
+	case BasePath + "/sessions": // that ends the caller's own token, so nobody can repeat it
+		return x.Route.Revokes && x.Caller.Claims != nil && x.permit() == nil
 	case BasePath + "/admin/cluster/epoch":
 		return x.Caller.Grants(iam.ScopeAdminCluster)
 	}
 	switch x.Route.Action {
 	case access.EndSessions, access.WithdrawConsent, access.RevokeUserKey, access.RevokeClientKey,
-		access.LockUser, access.BlockUser, access.LockDownUser, access.LockDownClient, access.OffboardUser:
+		access.LockUser, access.BlockUser, access.LockDownUser, access.LockDownClient, access.OffboardUser, access.DeleteUser, access.DeleteClient:
 		return x.Route.Revokes && x.permit() == nil
 	default:
 		return false
