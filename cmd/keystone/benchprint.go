@@ -162,6 +162,11 @@ func benchCompareCommand() *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			hasLimit := cmd.Flags().Changed("max-slowdown")
+			limit, err := parseSlowdown(maxSlowdown)
+			if hasLimit && err != nil {
+				return err
+			}
 			a, err := bench.Load(args[0])
 			if err != nil {
 				return err
@@ -174,10 +179,10 @@ func benchCompareCommand() *cobra.Command {
 				return errors.New("can't compare reports of keystone bench size, because their steps have different loads. Compare their verdicts instead")
 			}
 			printComparison(cmd.OutOrStdout(), bench.Compare(a, b))
-			if !cmd.Flags().Changed("max-slowdown") {
+			if !hasLimit {
 				return nil
 			}
-			return checkSlowdown(a, b, maxSlowdown)
+			return bench.CheckSlowdown(a, b, limit)
 		},
 	}
 	cmd.Flags().StringVar(&maxSlowdown, "max-slowdown", "",
@@ -185,13 +190,13 @@ func benchCompareCommand() *cobra.Command {
 	return cmd
 }
 
-func checkSlowdown(a, b *bench.Report, limit string) error {
+func parseSlowdown(limit string) (share float64, err error) {
 	number, hasSign := strings.CutSuffix(limit, "%") // without it, 0.1 could mean a tenth
 	percent, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if inRange := percent >= 0 && percent < 100; err != nil || !hasSign || !inRange {
-		return cli.BadValue("max-slowdown", "must be a percentage below 100, such as 10%%")
+		return 0, cli.BadValue("max-slowdown", "must be a percentage below 100, such as 10%%")
 	}
-	return bench.CheckSlowdown(a, b, percent/100)
+	return percent / 100, nil
 }
 
 func printComparison(out io.Writer, c bench.Comparison) {
