@@ -40,8 +40,18 @@ func SomeMembers(ctx context.Context, folder string, users, active int, group, c
 	if err := f.fill(ctx, Amounts{}); err != nil {
 		return nil, err
 	}
+	if err := f.each(ctx, 1, markOriginsAdopted); err != nil {
+		return nil, err
+	}
 	err = f.each(ctx, min(users, active), addCredential)
 	return f.credentials, err
+}
+
+// markOriginsAdopted does what a new cluster does after ten seconds. That would empty the token caches during a measurement.
+func markOriginsAdopted(tx *store.Tx, _ int) {
+	marks := tx.RuleMarks(iam.ID{})
+	marks.OriginsAdopted = true
+	tx.PutRuleMarks(marks)
 }
 
 func (f *filler) addDevicePassword(tx *store.Tx, i int) {

@@ -49,7 +49,9 @@ func BenchmarkMillion(b *testing.B) {
 	row := costRow(1.5, "million-introspect", checkAmong(people), benchreport.Sprintf("one among %d", *crowd))
 	before := c.cacheMisses(b)
 	benchcluster.CompareCosts(b, row, many, few)
-	b.Logf("%d checks missed the cache during the comparison", c.cacheMisses(b)-before)
+	if misses := c.cacheMisses(b) - before; misses > *crowd/100 {
+		b.Errorf("%d checks missed the cache during the comparison", misses)
+	}
 	what := benchreport.Sprintf("Highest private memory of a node during the introspections of %d people", people)
 	benchreport.Run(b, benchreport.WithoutTarget("million-memory", what, "MB"), []float64{peak()}, "with 20 GiB for the node")
 }
