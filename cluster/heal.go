@@ -101,7 +101,8 @@ func (p location) healingPeers(c *Config, damage error) (addresses []string) {
 	}
 	if len(p.Members) > 0 {
 		for _, m := range p.Members {
-			if m.Voter && m.Name != p.Name {
+			// A node that has diverged can't rely on its list to tell who votes.
+			if (m.Voter || IsDivergence(damage)) && m.Name != p.Name {
 				addresses = append(addresses, m.Address)
 			}
 		}

@@ -118,6 +118,7 @@ func (l *leadership) lead(ctx context.Context) {
 type promotion struct {
 	members       *members
 	survey        func(ctx context.Context, s raft.Server) (report, error)
+	compareLists  func(ctx context.Context, address string) error
 	applied       func() uint64
 	closed        <-chan struct{}
 	stabilisation time.Duration
@@ -163,6 +164,9 @@ func (p *promotion) follows(ctx context.Context, s raft.Server) (follows, hasLea
 }
 
 func (p *promotion) promote(ctx context.Context, s raft.Server) error {
+	if err := p.compareLists(ctx, string(s.Address)); err != nil {
+		return err
+	}
 	err := await(ctx, p.closed, p.members.raft.Load().AddVoter(s.ID, s.Address, 0, time.Second))
 	if err != nil {
 		p.logger.Debug("cannot promote a new node to voter yet", "member", nameOf(string(s.ID)), "error", err,

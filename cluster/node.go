@@ -173,7 +173,7 @@ func (n *Node) wire() {
 	n.readers = newReaders(n.ctx, n.leases, c.StaleReads)
 	survey := statusPoller{n}
 	votes := &promotion{
-		members: n.members, survey: survey.ask, applied: c.FSM.Applied, closed: n.closed,
+		members: n.members, survey: survey.ask, compareLists: n.compareListsBeforeLeading, applied: c.FSM.Applied, closed: n.closed,
 		stabilisation: c.Timings.Stabilisation, pause: c.Timings.Retry, logger: c.Logger,
 	}
 	n.admission = &admission{members: n.members, client: n.client, closed: n.closed, alive: n.gossips, leases: n.leases, yield: n.yield, vote: votes, takeVote: n.self.takeVote, logger: c.Logger}

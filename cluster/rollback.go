@@ -89,6 +89,19 @@ func (n *Node) stopIfRolledBack(ctx context.Context) {
 	n.leases.resign()
 }
 
+// compareListsBeforeLeading is called before the only voter sends entries to a member, or promotes it. After a rollback, that member may be
+// a voter of the real cluster, and would give up its data for this node's entries.
+func (n *Node) compareListsBeforeLeading(ctx context.Context, address string) error {
+	if n.otherVoters() {
+		return nil
+	}
+	if _, err := n.greetMember(ctx, address); err != nil {
+		return err
+	}
+	n.stopIfRolledBack(ctx)
+	return n.log.file.Damage()
+}
+
 // lacksMembership looks at the state last, because an entry leaves the log only after it was applied.
 func (n *Node) lacksMembership(index uint64) bool {
 	var entry raft.Log

@@ -182,6 +182,44 @@ func TestFirstMachineIsRolledBackTwice(t *testing.T) {
 	})
 }
 
+// The node in the snapshot votes alone, and has a higher term when it reaches a member that has become a voter since.
+func TestRolledBackLeaderSparesItsFormerReplica(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.stopUsers()
+		w.machines = slices.Concat(w.machines, w.spares)
+		w.renumber()
+		first, replica, third := w.machines[0], w.machines[1], w.machines[2]
+		replica.mayLackVote.Store(true)
+		third.mayLackVote.Store(true)
+		replica.Configure(func(c *node.Config) { c.NonVoter = true })
+		replica.Start()
+		w.within(failover, "the replica is ready", replica.ready)
+		s := w.takeSnapshot()
+		replica.Stop()
+		replica.Configure(func(c *node.Config) { c.NonVoter = false })
+		w.startAndWait(replica)
+		w.startAndWait(third)
+		_, err := w.signInAndRevoke(first)
+		w.must(err)
+
+		first.Stop()
+		w.within(failover, "the others serve", func() error { return w.serving(w.machines[1:], 0) })
+		s.restoreOn(first)
+		first.mayDiverge.Store(true)
+		isolated.begin(first)
+		for range 4 {
+			first.Stop()
+			first.Start()
+			w.within(failover, "it leads alone", first.ready)
+		}
+		w.cuts = nil
+		noInbound.begin(first) // so that the others can't greet it first
+		time.Sleep(2 * failover)
+		w.repair()
+		w.expectLossReported(first)
+	})
+}
+
 // Raft can't prevent this loss: the only other disk with the revocation went back in time.
 func TestLostRevocationIsReported(t *testing.T) {
 	t.Run("after a stop", func(t *testing.T) { loseRevocation(t, func(m *machine) { m.Stop() }) })
