@@ -85,12 +85,23 @@ func TestOutsiderHasNoAccessUntilTheNextSignIn(t *testing.T) {
 	p.Organizations = []string{"example.org"}
 	m.do(&PutProvider{Provider: p})
 	expect("a limit without the partner", false)
+	p.Organizations = nil
+	m.do(&PutProvider{Provider: p})
+	expect("the end of the limit", true)
+	p.Organizations = []string{"example.org", "other.example"}
+	m.do(&PutProvider{Provider: p})
+	expect("another limit", false)
+	renamed := viaProvider("cat", false)
+	renamed[0].GoogleDomain = "example.org"
 	before := m.userOf(cat.User.ID).Version
-	m.do(signInBy(m, cat.User.ID, 1, viaProvider("cat", false))) // as after the partner has renamed its domain
+	m.do(signInBy(m, cat.User.ID, 1, renamed))
 	expect("a sign-in", true)
 	if m.userOf(cat.User.ID).Version == before {
 		t.Error("the user has the same version, so sites would not hear of the return")
 	}
+	p.Organizations = []string{"example.org"}
+	m.do(&PutProvider{Provider: p})
+	expect("a limit to the domain of that sign-in", true)
 }
 
 func TestProviderDisabledBeforeUpgrade(t *testing.T) {

@@ -33,6 +33,8 @@ type Proof struct {
 	Multiple bool   `cbor:"11,keyasint,omitempty"` // the provider checked more than one factor
 	// SAML identifies the login at a SAML provider. A logout there may end this login too.
 	SAML *iam.SAMLLogin `cbor:"12,keyasint,omitempty"`
+	// GoogleDomain is for iam.Link.
+	GoogleDomain string `cbor:"1962,keyasint,omitempty" since:"9"`
 }
 
 // The methods of a Proof.
@@ -124,6 +126,7 @@ func (p Proof) spend(tx *store.Tx, m Meta, u *iam.User) {
 	case ByProvider:
 		if link, ok := tx.Link(u.ID, p.Provider); ok {
 			link.LastUsed = m.At
+			link.GoogleDomain = p.GoogleDomain
 			if link.Excluded {
 				link.Excluded = false
 				u.Version = m.Index // so that caches and sites follow

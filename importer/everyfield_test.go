@@ -53,6 +53,7 @@ var notCarried = map[string]string{
 	"Link.Checksum":            "likewise",
 	"Link.Answered":            logIndex,
 	"Link.Excluded":            "the other cluster has its own providers",
+	"Link.GoogleDomain":        "the next sign-in stores it",
 	"Link.LastUsed":            "the import connects the account anew",
 
 	"PosixIdentity.SourceMark": "is about one import",

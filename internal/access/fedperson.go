@@ -25,6 +25,12 @@ func AdmitAtSites(r *store.Reader, u iam.User, p iam.SitePerson) Decision {
 	return LeftDirectory
 }
 
+// IsSuspendedAtSites tells whether sites keep the keys of a person with that status. A limit to other organizations may be a mistake.
+func IsSuspendedAtSites(r *store.Reader, user iam.ID, status Decision) bool {
+	isExcluded := func(l iam.Link) bool { return l.Excluded }
+	return status == UserSuspended || (status == ProviderWithdrawn && slices.ContainsFunc(r.LinksOf(user), isExcluded))
+}
+
 // lostEveryProvider tells whether somebody could sign in only through identity providers, of which none is left and enabled.
 func lostEveryProvider(r *store.Reader, u iam.User) bool {
 	if !hasNoWayToSignIn(r, u) {
@@ -35,7 +41,7 @@ func lostEveryProvider(r *store.Reader, u iam.User) bool {
 
 // hasNoWayToSignIn tells whether an account of this cluster has no password, no passkey and no enabled provider.
 func hasNoWayToSignIn(r *store.Reader, u iam.User) bool {
-	return needsProvider(r, u) && !hasEnabledLink(r, u.ID)
+	return needsProvider(r, u) && !hasEnabledLink(r, u)
 }
 
 // needsProvider tells whether an account of this cluster has no password, no directory and no passkey.
@@ -65,16 +71,16 @@ func showsFormerProvider(r *store.Reader, u iam.User) bool {
 	return !hadPassword && (!u.NamesMark.IsZero() || signedInByProvider)
 }
 
-func hasEnabledLink(r *store.Reader, user iam.ID) bool {
-	return slices.ContainsFunc(r.LinksOf(user), func(l iam.Link) bool {
+func hasEnabledLink(r *store.Reader, u iam.User) bool {
+	return slices.ContainsFunc(r.LinksOf(u.ID), func(l iam.Link) bool {
 		p, exists := r.Provider(l.Provider)
-		return exists && !p.Disabled && !l.Excluded
+		return exists && !p.Disabled && (!l.Excluded || AdmitsOrganizationOf(p, l, u))
 	})
 }
 
 // ChoosesPasswordForSites tells whether a person signs in through OpenID Connect or SAML, and has no password that sites could check.
 func ChoosesPasswordForSites(r *store.Reader, u iam.User) bool {
-	return !u.Fed && iam.Unusable(u.PasswordHash) && !OwnerOf(r, u).IsDirectory() && hasEnabledLink(r, u.ID)
+	return !u.Fed && iam.Unusable(u.PasswordHash) && !OwnerOf(r, u).IsDirectory() && hasEnabledLink(r, u)
 }
 
 // KeptPasswordHash returns the hash that is kept for a person's sites, and "" if there is none or its provider no longer backs it.

@@ -87,7 +87,8 @@ func AdmitsOrganizationOf(p iam.Provider, l iam.Link, u iam.User) bool {
 	return len(p.Organizations) == 0 || slices.Contains(p.Organizations, organizationOf(p, l, u))
 }
 
-// organizationOf returns the Microsoft tenant of a connected account. Google's domain is not stored, so that of the address stands for it.
+// organizationOf returns the Microsoft tenant or Google domain of a connected account. Until a sign-in has stored the domain, that of the
+// address stands for it.
 func organizationOf(p iam.Provider, l iam.Link, u iam.User) string {
 	if p.Kind == iam.ProviderMicrosoft {
 		tenant, _, _ := strings.Cut(l.Subject, " ")
@@ -95,7 +96,7 @@ func organizationOf(p iam.Provider, l iam.Link, u iam.User) string {
 	}
 	_, atProvider, _ := strings.Cut(l.Account, "@")
 	_, here, _ := strings.Cut(u.Email, "@")
-	return strings.ToLower(cmp.Or(atProvider, here))
+	return strings.ToLower(cmp.Or(l.GoogleDomain, atProvider, here))
 }
 
 func secondFactorIsAtProvider(r *store.Reader, user iam.ID) bool {

@@ -24,7 +24,7 @@ func SignInObstacle(r *store.Reader, u iam.User, now iam.Time) Decision {
 
 func hasFirstFactor(r *store.Reader, u iam.User) bool {
 	isPasskey := func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey }
-	return !iam.Unusable(u.PasswordHash) || u.OwningDirectory != "" || hasEnabledLink(r, u.ID) || slices.ContainsFunc(r.FactorsOf(u.ID), isPasskey)
+	return !iam.Unusable(u.PasswordHash) || u.OwningDirectory != "" || hasEnabledLink(r, u) || slices.ContainsFunc(r.FactorsOf(u.ID), isPasskey)
 }
 
 // IsAskedForCodes tells whether the user has a password or a provider. No code follows a passkey, so nobody else can use one.

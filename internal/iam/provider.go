@@ -197,9 +197,18 @@ type Link struct {
 	// Subgroups are the DNs of the nested directory groups through which the person has roles, one a line. If a role is lost, they tell a
 	// removal from a subgroup that was only hidden.
 	Subgroups string `cbor:"1192,keyasint,omitempty" since:"7"`
-	// Excluded says that the provider was limited to organizations other than the person's. Their next sign-in with it ends that.
+	// Excluded says that the provider was limited to organizations other than the person's. That counts only while the limit lasts,
+	// and ends with their next sign-in.
 	Excluded bool `cbor:"1961,keyasint,omitempty" since:"9"`
+	// GoogleDomain is the Workspace domain at the last sign-in with Google, or NoGoogleDomain. It is empty if that is not known.
+	GoogleDomain string `cbor:"1962,keyasint,omitempty" since:"9"`
 }
+
+// NoGoogleDomain stands for a private Google account.
+const NoGoogleDomain = "-"
+
+// GoogleDomainsSince is the first command version that stores Link.GoogleDomain.
+const GoogleDomainsSince = 9
 
 // MaxSubgroupsSize bounds Link.Subgroups, in bytes.
 const MaxSubgroupsSize = 16 << 10

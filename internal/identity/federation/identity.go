@@ -26,7 +26,8 @@ type Identity struct {
 
 	FirstName, LastName, DisplayName string
 
-	Groups []Group // if the provider fills groups
+	Groups       []Group // if the provider fills groups
+	GoogleDomain string  // see iam.Link
 
 	Multiple bool // the provider has checked more than one factor
 	// SAML is the login at a SAML identity provider; zero: it cannot end this one.
@@ -239,6 +240,8 @@ func (c claims) identity(p iam.Provider, subject, appleUser string) Identity {
 		i.Verified = i.Verified && (c.Domain != "" || domain == "gmail.com" || domain == "googlemail.com")
 	}
 	switch p.Kind {
+	case iam.ProviderGoogle:
+		i.GoogleDomain = cmp.Or(strings.ToLower(c.Domain), iam.NoGoogleDomain)
 	case iam.ProviderMicrosoft:
 		// Tenants can give their people any address, and the subject is another one for each client.
 		i.Verified = bool(c.DomainOwned)

@@ -17,7 +17,7 @@ import (
 func (s *selection) describeCredentials(u iam.User, row *iam.FedUser) {
 	p := s.r.SitePerson(u.ID)
 	status := access.AdmitAtSites(s.r, u, p)
-	row.Active, row.Suspended = status == access.Admitted, status == access.UserSuspended
+	row.Active, row.Suspended = status == access.Admitted, access.IsSuspendedAtSites(s.r, u.ID, status)
 	row.PasswordChangedAt, row.Ends = max(u.PasswordChangedAt, p.PasswordEndedAt), p.Ends
 	if older := p.Ends.OfOlderSites(); older != 0 {
 		row.Ends.AllFactors, row.Factors = row.Factors, max(row.Factors, older)

@@ -155,6 +155,7 @@ func (s *Service) LogInByProvider(ctx context.Context, o fsm.Origin, user iam.ID
 		return nil, "", err
 	}
 	proof := fsm.Proof{Method: fsm.ByProvider, Provider: p.ID, Subject: i.Subject, Multiple: i.Multiple}
+	proof.GoogleDomain = state.SinceVersion(s.State, iam.GoogleDomainsSince, i.GoogleDomain)
 	if i.SAML != (iam.SAMLLogin{}) {
 		proof.SAML = &i.SAML
 	}
