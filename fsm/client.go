@@ -133,6 +133,9 @@ func (c *UpdateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	if old.AuthMethod() == iam.AuthBasic {
 		removeReplacedSecrets(m, n, &n)
 	}
+	if !n.Active {
+		keepMissingClientDisabled(tx, n.ID)
+	}
 	replaceClient(tx, m, old, &n)
 	grantedToClient(tx, m, old, n)
 	if iam.AdmitsFewer(&old, &n) {

@@ -138,7 +138,7 @@ func (b *importing) role(row ImportedRole) {
 	case known && !exists:
 		b.refuse(iam.ImportRole, r.ID, "id", goneHere(b.m))
 		return
-	case exists && here.Name != r.Name && (fixed(b.tx, here.Name) || !known || rec.Adopted):
+	case exists && here.Name != r.Name && (fixed(b.tx, here.Name) || !known || (rec.Adopted && !b.renamesAsSuccessor(rec, p))):
 		b.refuse(iam.ImportRole, r.ID, "name", b.m.wording("the role keeps the name that it has here",
 			"the role keeps its name. An import can't rename a built-in role, the default role, or a role that it did not create"))
 		row.Role.Name = here.Name

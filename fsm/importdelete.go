@@ -33,6 +33,8 @@ func (b *importing) delete(key ImportedKey) {
 	case rec.Adopted:
 		b.note("id", b.m.wording("it was here before the import and stays",
 			keptHere(key.Kind)+"It already existed here before the import"))
+	case b.exists(local) && b.hasSuccessor(local):
+		reason = keptHere(key.Kind) + "The source has created it again under a new ID"
 	case b.exists(local):
 		outcome, reason = iam.ImportDeleted, b.remove(local)
 	}
@@ -167,6 +169,7 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 		u = u.WithoutMemberships(func(role iam.ID) bool { return role == id })
 		u.Version = b.m.Index
 		b.tx.PutUser(u)
+		b.resetRolesOfMissingUser(u.ID)
 	}
 	b.tx.DeleteRole(id)
 	return ""

@@ -19,7 +19,7 @@ var doubtEffects = map[string]string{
 	iam.SyncDoubtsRestriction: "Until you correct that and restart it, the sync takes access away, but gives none and deletes nobody.",
 	iam.SyncDoubtsCopy:        "Until then, the sync takes access away, but gives none and deletes nobody. People whose password has changed can't sign in.",
 	iam.SyncDoubtsUnreadable:  "Undo the change, or correct the mapping and restart the sync. Until then, it blocks accounts by the rules that still work, and holds back most other changes.",
-	iam.SyncDoubtsEmptyTable:  "Until then, the sync blocks accounts, and holds back most other changes.",
+	iam.SyncDoubtsEmptyTable:  "Until then, the empty table's users or clients keep their access. The sync still applies bans from other tables, and holds back most other changes.",
 	iam.SyncDoubtsDeletion:    "Until then, the sync suspends missing users, disables missing clients, and copies all other changes.",
 }
 

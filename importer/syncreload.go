@@ -93,6 +93,7 @@ func (y *syncer) withoutTakenOver(ctx context.Context, s *tableSpec, missing []s
 // planRolesAndScopes replaces the deleted roles and scopes of a round with those that can go now. After a takeover, the source's key no
 // longer leads to the cluster's row.
 func (y *syncer) planRolesAndScopes(ctx context.Context, gone map[*tableSpec][]string) (err error) {
+	defer y.read.disconnect(ctx) // or the next round would read this snapshot again
 	for _, s := range []*tableSpec{rolesShape, scopesShape} {
 		if len(gone[s]) == 0 {
 			continue

@@ -302,6 +302,50 @@ func TestRoleAndScopeThatReturnUnderNewIDsStay(t *testing.T) {
 	}
 }
 
+func TestClientThatIsDisabledDuringAReloadStaysSo(t *testing.T) {
+	database, n := tenUsers(t)
+	execute(t, database, namedTables, namedRows)
+	o := recovering(t, database, importer.SyncPolling, n)
+	o.DeleteAfter, o.ReviewEvery = time.Hour, time.Hour
+	compared := watchComparisons(t, &o)
+	keepSyncing(t, database, n, o)
+	compared()
+	execute(t, database, noNamedRows)
+	compared()
+	var disable api.PatchClientRequest
+	disable.IsActive = api.To(new(false))
+	if _, err := n.Operator().PatchClient(t.Context(), "billing", disable); err != nil {
+		t.Fatal(err)
+	}
+	execute(t, database, namedRows)
+	compared()
+	if c, err := n.Operator().ClientByID(t.Context(), "billing"); err != nil || c.IsActive {
+		t.Errorf("the client is active: %v, %v", c.IsActive, err)
+	}
+}
+
+func TestSyncFollowsARecreatedRole(t *testing.T) {
+	for _, method := range []string{importer.SyncLogical, importer.SyncPolling} {
+		t.Run(method, func(t *testing.T) {
+			database, n := tenUsers(t)
+			execute(t, database, namedTables, namedRows, "ALTER TABLE user_roles ADD PRIMARY KEY (user_id, role_id)")
+			keepSyncing(t, database, n, recovering(t, database, method, n))
+			for _, change := range []string{
+				"UPDATE roles SET id = 2; UPDATE user_roles SET role_id = 2; INSERT INTO scopes VALUES (2, 'write:news')",
+				"UPDATE roles SET name = 'author'",
+				"DELETE FROM user_roles; DELETE FROM roles",
+			} {
+				execute(t, database, change)
+				eventually(t, database, n)
+			}
+			testwait.Until(t, "the role is gone", func() bool {
+				_, err := n.Operator().Role(t.Context(), "author")
+				return err != nil
+			})
+		})
+	}
+}
+
 func TestRefusedRowRestsUntilSomethingChanges(t *testing.T) {
 	database, n := tenUsers(t)
 	o := recovering(t, database, importer.SyncPolling, n)

@@ -240,7 +240,6 @@ func (y *syncer) note(n api.ImportNote) error {
 
 // apply updates or deletes the given rows in the cluster to match a snapshot of the source.
 func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []rowKey) error {
-	y.read.names = map[*tableSpec]map[string]string{} // of this snapshot
 	y.send.expectedSuspensions = 0
 	y.send.namesakes = namesakes{}
 	ids := map[*tableSpec][]string{}
@@ -267,15 +266,16 @@ func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []rowKey) error
 		}
 		ids[shape] = slices.DeleteFunc(ids[shape], func(id string) bool { return !there[id] })
 	}
+	if err := y.planRolesAndScopes(ctx, gone); err != nil {
+		return err
+	}
+	y.read.names = map[*tableSpec]map[string]string{} // of this snapshot
 	if changed := ids[usersShape]; len(changed) > 0 {
 		if err := y.doubtRestrictions(y.source.reviewUsers(ctx, conn, changed)); err != nil {
 			return err
 		}
 	}
 	if err := y.planGroups(ctx, conn, ids, gone); err != nil {
-		return err
-	}
-	if err := y.planRolesAndScopes(ctx, gone); err != nil {
 		return err
 	}
 	p := &request{y: y, single: named <= y.o.Batch}

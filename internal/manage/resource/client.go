@@ -44,7 +44,21 @@ func (s *Service) planClient(ctx context.Context, by iam.Permissions, old iam.Cl
 	if err := s.mayActFor(by, action, access.OfClientChange(old, next, scopes.names)); err != nil {
 		return nil, err
 	}
-	return s.planClientRow(old, next, clientSecrets{spec.ClientSecret, newBearer}, scopes)
+	p, err := s.planClientRow(old, next, clientSecrets{spec.ClientSecret, newBearer}, scopes)
+	if err == nil && len(p.Differences) == 0 && spec.IsActive.Sent && !next.Active {
+		err = s.planLastingDisabling(p)
+	}
+	return p, err
+}
+
+// planLastingDisabling makes it a change to disable a client that a sync has disabled only until its row returns.
+func (s *Service) planLastingDisabling(p *Plan[iam.Client]) error {
+	return s.State.Read(func(r *store.Reader) error {
+		if rec, _ := r.Imported(iam.ImportClient, p.Row.ID); rec.AwaitsDeletion {
+			p.Differences = []string{"is_active"}
+		}
+		return nil
+	})
 }
 
 // grantsWithinRights leaves the password grant out of the default grants of a service with audiences, if the caller may not give it.

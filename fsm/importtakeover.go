@@ -1,0 +1,36 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// A source may delete a role or scope, and create it again under a new ID. The new row then takes over the one here, by its name.
+
+// ruleSuccessorsKeepRoles: the new row can rename such a role, and the old row's deletion removes nothing while the new row exists.
+const ruleSuccessorsKeepRoles versionRule = 9
+
+// renamesAsSuccessor tells whether the source has renamed a row that has taken over a role which the same import created.
+func (b *importing) renamesAsSuccessor(rec iam.Imported, p *columnGroups) bool {
+	first, known := b.known(iam.ImportRole, rec.Local())
+	return known && !first.Adopted && p.changed(rec.Marks, partName) && b.m.Has(ruleSuccessorsKeepRoles)
+}
+
+// hasSuccessor tells whether another row of the source has taken over a role or scope.
+func (b *importing) hasSuccessor(key ImportedKey) bool {
+	if key.Kind != iam.ImportRole && key.Kind != iam.ImportScope {
+		return false
+	}
+	takesOver := func(rec iam.Imported) bool { return rec.Here == key.ID && rec.Source == b.batch.Source }
+	return b.m.Has(ruleSuccessorsKeepRoles) && slices.ContainsFunc(b.tx.ImportedRows(key.Kind, iam.ID{}, maxSearchedRoles), takesOver)
+}
+
+// resetRolesOfMissingUser makes the roles in the user's next row count as changed. The row may return together with a role that was
+// deleted meanwhile.
+func (b *importing) resetRolesOfMissingUser(user iam.ID) {
+	if rec, known := b.known(iam.ImportUser, user); known && rec.AwaitsDeletion {
+		rec.Marks = withMarksOf(rec.Marks, nil, userRoles)
+		b.remember(rec)
+	}
+}
