@@ -65,10 +65,12 @@ func bottleneckOf(s Step, sharesMachine bool) (_ Bottleneck, advice string) {
 	}
 	onlyWrites := !s.missed(opIntrospect, opServiceToken, opLDAPBind)
 	slowWrites := onlyWrites && max(u.Disk, u.Network) > slowWrite
+	// A node and a load generator that wait for each other don't quite fill their machine.
+	competesForProcessors := sharesMachine && s.AllCPU > busyNode && !onlyWrites
 	switch {
 	case u.CPU > busyNode && !slowWrites:
 		return Processors, fmt.Sprintf("A node used %s of its processors. Add processors.", wholePercent(u.CPU))
-	case machineFull && !slowWrites:
+	case machineFull && !slowWrites, competesForProcessors:
 		return Processors, fmt.Sprintf("This machine's processors were %s busy. Add processors.", wholePercent(s.AllCPU))
 	case onlyWrites && u.Disk >= u.Network:
 		return Disk, fmt.Sprintf("A write to the disk took %s on average. Use faster disks: more nodes don't make writes faster.", Microseconds(u.Disk))

@@ -153,6 +153,7 @@ func TestBottleneck(t *testing.T) {
 		{check, 0.3, 1, &NodeUsage{CPU: 0.3}, Processors},
 		{check, 0.6, 1, &NodeUsage{CPU: 0.3}, LoadGenerator},
 		{check, 0.1, 0.2, &NodeUsage{CPU: 0.1}, Network},
+		{check, 0.44, 0.89, &NodeUsage{CPU: 0.45}, Processors},
 		{check, 0.1, 0.2, nil, Undetermined},
 		{Operation{Name: opLogin, Errors: 9, Refused: 9}, 0.1, 0.2, nil, Refusals},
 	} {
