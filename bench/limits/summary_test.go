@@ -18,7 +18,8 @@ const (
 // summaryTables are the rows of the performance page, table by table.
 var summaryTables = [][]string{
 	{"crowd-introspect-calm", "crowd-introspect", "crowd-latency", "crowd-first-introspect", "crowd-refresh", "crowd-service-token", "crowd-login", "crowd-disable"},
-	{"caller-sdk", "caller-body", "caller-proxy-token", "caller-cookie", "caller-cookie-release", "small-node-memory"},
+	{"caller-sdk", "caller-body", "caller-proxy-token", "caller-cookie", "caller-cookie-release"},
+	{"million-introspect", "large-introspect-release", "million-memory", "small-node-memory", "crowd-refresh-writes"},
 	{"shift-sign-ins-many", "shift-time-many", "shift-failed-checks-many", "shift-introspect", "shift-refresh"},
 	{"crowd-binds-slapd", "crowd-pap"},
 	{"private-memory", "crowd-tokens-memory", "crowd-binds-memory", "crowd-pap-memory", "crowd-write-pages"},
