@@ -111,7 +111,7 @@ func TestRefusedRoleGainsNoScope(t *testing.T) {
 	role := func(n int, name, scope string) ImportBatch {
 		return ImportBatch{Roles: []ImportedRole{{Role: iam.Role{ID: id('R', n), Name: name}, Scopes: []string{scope}}}}
 	}
-	s.bring(role(1, "clerk", "write:demo"))
+	m.do(&PutRole{Role: iam.Role{ID: id('R', 1), Name: "clerk"}})
 	s.bring(role(2, "clerk", "write:demo")) // adopts the role, and so can't rename it
 	s.bring(role(2, "boss", "read:demo"))
 	if r := stored(m, (*store.Reader).Role, id('R', 1)); r.Name != "clerk" || len(r.Scopes) != 0 {
