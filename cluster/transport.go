@@ -125,7 +125,7 @@ func (t raftTransport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, args 
 func newRaftTransport(n *Node, logger hclog.Logger) raftTransport {
 	m := n.mux
 	t := raftTransport{moved: &n.members.moved, commits: n.commits, replicas: n.replicas, heartbeatTransport: trackHeartbeats(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:                  &raftStream{queue: m.queues[protocolRaft], mux: m, advertise: n.self.advertise, mayDial: n.compareListsBeforeLeading},
+		Stream:                  &raftStream{queue: m.queues[protocolRaft], mux: m, advertise: n.self.advertise, maySend: n.compareListsBeforeLeading},
 		MaxPool:                 3,
 		Timeout:                 raftIOTimeout,
 		Logger:                  logger,
@@ -147,7 +147,7 @@ type raftStream struct {
 	*queue
 	mux       *mux
 	advertise string
-	mayDial   func(ctx context.Context, address string) error
+	maySend   func(ctx context.Context, address string) error
 }
 
 // Addr implements net.Listener.
@@ -164,12 +164,13 @@ func (s *raftStream) Dial(key raft.ServerAddress, timeout time.Duration) (net.Co
 	ctx, cancel := context.WithTimeout(s.mux.ctx, timeout)
 	defer cancel()
 	address, nodeID, _ := strings.Cut(string(key), " ")
-	if err := s.mayDial(ctx, address); err != nil {
-		return nil, err
-	}
 	conn, err := s.mux.dial(ctx, protocolRaft, address, nodeID)
 	if err != nil {
 		return nil, err
+	}
+	// The dial comes first, because it also tells an empty machine that a member is expected there: see ExpectsMember.
+	if err := s.maySend(ctx, s.mux.identity.members.whereIs(nodeID, address)); err != nil {
+		return nil, errors.Join(err, conn.Close())
 	}
 	return conn, nil
 }
