@@ -17,7 +17,7 @@ x-node: &node
 services:
   # Converts .env at each start. As an env_file, it would lack the old service's defaults, and Compose would change a key with a $ in it.
   settings:
-    image: keystone:0.8.0
+    image: keystone:0.9.0
     pull_policy: never
     depends_on: {secret: {condition: service_completed_successfully}}
     command: [init, --from-env, /old.env, --settings-only, --config, /settings/keystone.yaml]
