@@ -210,7 +210,7 @@ func (q *Queue) leave(caller *Caller, held time.Duration) {
 }
 
 // passOnLocked gives a place to the next waiter. While callers give up, that is the newest, because the oldest would be gone before
-// its work is done.
+// its work is done. A short queue keeps its order, or a few steady callers would starve the oldest.
 func (q *Queue) passOnLocked() {
 	next := q.waiting.Front()
 	if next == nil {
@@ -218,7 +218,9 @@ func (q *Queue) passOnLocked() {
 		q.overloaded = false
 		return
 	}
-	if q.hurriesLocked() && !next.Value.(waiter).keepsTurn() {
+
+	isLong := q.waiting.Len() > q.Places
+	if q.hurriesLocked() && isLong && !next.Value.(waiter).keepsTurn() {
 		next = q.waiting.Back()
 	}
 	close(q.removeLocked(next).turn)

@@ -216,3 +216,27 @@ func TestFixedWaitIgnoresEarlierQueues(t *testing.T) {
 		}
 	})
 }
+
+func TestOneHangUpStarvesNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := signIns{hash: 300 * time.Millisecond, patience: time.Minute, queues: []*Queue{{Places: 2, MaxWaiting: 64}}}
+		var all sync.WaitGroup
+		for i := range 4 {
+			all.Go(func() {
+				time.Sleep(time.Duration(i) * s.hash / 2)
+				for range 50 {
+					time.Sleep(time.Millisecond)
+					if delivered, _ := s.try(t); !delivered {
+						t.Error("a steady caller was refused")
+						return
+					}
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		if leave, err := s.queues[0].Enter(callerWith(time.Millisecond)); err == nil {
+			leave()
+		}
+		all.Wait()
+	})
+}
