@@ -8,11 +8,15 @@ import (
 
 // PutGroup writes a group.
 func (tx *Tx) PutGroup(g iam.Group) {
-	_, existed := tx.Group(g.ID)
+	old, existed := tx.Group(g.ID)
 	groups.put(tx, g)
-	if !existed && tx.err == nil {
-		tx.changes[len(tx.changes)-1].Unreferenced = !tx.isGroupReferenced(g)
+	if tx.err != nil {
+		return
 	}
+
+	change := &tx.changes[len(tx.changes)-1]
+	change.Unreferenced = !existed && !tx.isGroupReferenced(g)
+	change.HoldersOnly = existed && old.Name == g.Name
 }
 
 // isGroupReferenced can be true of a new group, because feeds and imports may write a reference first.

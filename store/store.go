@@ -65,6 +65,9 @@ type Change struct {
 	Deleted bool
 	// Unreferenced says that the row is a new group that affects nobody yet.
 	Unreferenced bool
+	// HoldersOnly says that the row is a role or a group that has kept its name, so that it affects only the people who
+	// hold it. Names affect others too, because claims list groups beside roles and must keep them apart.
+	HoldersOnly bool
 }
 
 // Store is the state on disk plus the unflushed changes. It is safe for concurrent use. The lock order is flushing, mu, writing.

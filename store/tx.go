@@ -59,7 +59,13 @@ func (tx *Tx) DeleteTicket(purpose iam.EmailTokenPurpose, user iam.ID) {
 }
 
 // PutRole writes a role.
-func (tx *Tx) PutRole(r iam.Role) { roles.put(tx, r) }
+func (tx *Tx) PutRole(r iam.Role) {
+	old, existed := tx.Role(r.ID)
+	roles.put(tx, r)
+	if existed && tx.err == nil {
+		tx.changes[len(tx.changes)-1].HoldersOnly = old.Name == r.Name && old.BuiltIn == r.BuiltIn
+	}
+}
 
 // DeleteRole removes a role.
 func (tx *Tx) DeleteRole(id iam.ID) { roles.remove(tx, id[:]) }
