@@ -43,7 +43,7 @@ func (n *Node) Receive(ctx context.Context, entry []byte) error {
 
 // ProposeEntry carries an entry that was put together by hand.
 func (n *Node) ProposeEntry(ctx context.Context, data []byte, needs uint64) error {
-	_, err := n.proposer.carry(ctx, entry{data: data, needs: needs})
+	_, err := n.proposer.submit(ctx, entry{data: data, needs: needs})
 	return err
 }
 

@@ -17,7 +17,7 @@ type applyRequest struct {
 // forward sends the entry to the leader. There is only one hop: a node that does not lead refuses the entry. Concurrency is limited on
 // the sending node, where a refusal costs no network traffic.
 func (p *proposer) forward(ctx context.Context, leader target, e entry) (fsm.Result, error) {
-	if !admit(p.forwards) {
+	if !tryAcquire(p.forwards) {
 		return fsm.Result{}, iam.Busy(time.Second, "This node is busy with too many changes. Nothing was changed: try again in a moment.")
 	}
 	defer func() { <-p.forwards }()
@@ -44,7 +44,7 @@ func (p *proposer) receive(ctx context.Context, from caller, request applyReques
 		return fsm.Result{}, iam.Unavailable(time.Minute, "The clock of node %q is %s ahead of the leader's clock: correct the clocks.", nameOf(from.nodeID), ahead.Round(time.Second))
 	}
 	result, err := p.apply(ctx, entry{request.Entry, needs, at, request.FinishesUpgrade})
-	if err != nil && provesNothing(err) {
+	if err != nil && hadNoEffect(err) {
 		return fsm.Result{}, errNotLeader
 	}
 	return result, err

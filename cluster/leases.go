@@ -199,7 +199,7 @@ func signal(c chan<- struct{}) {
 // renew asks the leader, if one is known, and does not wait for the answer.
 func (l *leases) renew(ctx context.Context) {
 	leader, known := l.members.leader()
-	if !known || leader.nodeID == l.nodeID || !admit(l.renewals) {
+	if !known || leader.nodeID == l.nodeID || !tryAcquire(l.renewals) {
 		return
 	}
 	now := l.now()

@@ -135,7 +135,7 @@ func (r *readers) ask(ctx context.Context, how manner) error {
 		return r.refusal()
 	}
 	q := &r.queues[how]
-	if !admit(q.slots) {
+	if !tryAcquire(q.slots) {
 		return iam.Unavailable(time.Second, "Too many requests are waiting for this node to reach the other nodes. Try again in a moment.")
 	}
 	defer func() { <-q.slots }()

@@ -43,11 +43,11 @@ func onLeader[Request, Reply any](ctx context.Context, n *Node, path string, req
 		default:
 			err = errNotLeader
 		}
-		if err == nil || !provesNothing(err) {
+		if err == nil || !hadNoEffect(err) {
 			return reply, err
 		}
 		if !n.proposer.pause(ctx) {
-			return reply, undecided(false)
+			return reply, errNoOutcome(false)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func changed(what string, err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case provesNothing(err):
+	case hadNoEffect(err):
 		return errors.Join(errNotLeader, err)
 	}
 	return fmt.Errorf("it is not known whether %s (%w). To find out, run keystone cluster status", what, err)
@@ -100,7 +100,7 @@ func (a *admission) expel(ctx context.Context, id raft.ServerID) error {
 		return err
 	}
 	err := await(ctx, a.closed, a.members.raft.Load().RemoveServer(id, 0, time.Second))
-	if err != nil && provesNothing(err) {
+	if err != nil && hadNoEffect(err) {
 		a.leases.grants.Admit(string(id))
 	}
 	return err

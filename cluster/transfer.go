@@ -113,7 +113,7 @@ func (n *Node) handOn(ctx context.Context, _ caller, request transferRequest) (d
 }
 
 func handedOn(err error) error {
-	if err == nil || provesNothing(err) {
+	if err == nil || hadNoEffect(err) {
 		return err
 	}
 	return iam.Errorf(iam.Conflict, "No other voting node has taken over as leader: check keystone cluster status.")

@@ -63,7 +63,7 @@ func (l *leases) catchUpWithoutClock(ctx context.Context) (iam.Time, error) {
 			return timeAt(reply.Day), nil
 		}
 		if !waitFor(ctx, retryPause) {
-			return 0, undecided(false)
+			return 0, errNoOutcome(false)
 		}
 	}
 }

@@ -8,22 +8,25 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// admit asks the access rules, as they are for the entry that is being applied.
+// ruleStaffDoOrdinaryWork: the end date of a staff member limits the links, codes and invitations that they create
+// only if these lead to protected access.
+const ruleStaffDoOrdinaryWork versionRule = 8
+
+// ruleStaffReplaceFactors: a staff member with an end date may create setup codes and one-time codes for a protected
+// user, even if that user stays longer.
+const ruleStaffReplaceFactors versionRule = 9
+
+// admit evaluates the access rules at the time and command version of the log entry that is being applied.
 func admit(tx *store.Tx, m Meta, e access.Entry) access.Decision {
 	return access.Admit(momentOf(tx, m), e)
 }
 
+// momentOf returns the state, time and command version that the access rules use for this log entry.
 func momentOf(tx *store.Tx, m Meta) access.Moment {
 	return momentIn(&tx.Reader, m)
 }
 
-// ruleStaffDoOrdinaryWork: an end date limits its holder's links, codes and invitations only if they lead to protected access.
-const ruleStaffDoOrdinaryWork versionRule = 8
-
-// ruleStaffReplaceFactors: the setup codes and one-time codes of staff with an end date work for protected people who stay longer.
-const ruleStaffReplaceFactors versionRule = 9
-
-// momentIn is momentOf for any state, such as the one before the command.
+// momentIn is like momentOf, but reads any state, such as the state before the command.
 func momentIn(r *store.Reader, m Meta) access.Moment {
 	return access.Moment{
 		State:            r,
@@ -34,48 +37,64 @@ func momentIn(r *store.Reader, m Meta) access.Moment {
 	}
 }
 
-// admitLogin returns the user and the strength of their login, if every proof is still valid and the user is admitted. clientID is "" for a
-// login without an application.
-func admitLogin(tx *store.Tx, m Meta, id iam.ID, clientID string, proofs []Proof, before assurance) (iam.User, assurance, error) {
-	u, ok := tx.User(id)
-	if !ok || slices.ContainsFunc(proofs, func(p Proof) bool { return p.Method != ByDevice && !p.holds(tx, m, u) }) {
-		return u, assurance{}, badGrant()
+// admitLogin checks that the proofs are still valid and that the access rules admit the user. It returns the user and
+// the strength of the login. clientID is empty for a login without an application.
+func admitLogin(
+	tx *store.Tx, m Meta, id iam.ID, clientID string, proofs []Proof, before assurance,
+) (iam.User, assurance, error) {
+	user, ok := tx.User(id)
+	if !ok {
+		return user, assurance{}, badGrant()
 	}
-	how := strength(tx, id, proofs, before)
-	how.known = how.acr == iam.ACRPassword && slices.ContainsFunc(proofs, func(p Proof) bool { return p.isKnown(tx, m, u) })
-	how.openedBy = credentialsOf(tx, m, u, proofs, before)
+
+	// A credential may have changed since it was verified. An outdated device cookie does not fail the login: the
+	// device just no longer counts as known.
+	isOutdated := func(p Proof) bool { return p.Method != ByDevice && !p.holds(tx, m, user) }
+	if slices.ContainsFunc(proofs, isOutdated) {
+		return user, assurance{}, badGrant()
+	}
+
+	isKnownDevice := func(p Proof) bool { return p.isKnown(tx, m, user) }
+	login := strength(tx, id, proofs, before)
+	login.known = login.acr == iam.ACRPassword && slices.ContainsFunc(proofs, isKnownDevice)
+	login.openedBy = credentialsOf(tx, m, user, proofs, before)
+
 	decision := admit(tx, m, access.Entry{
-		Occasion: access.NewLogin, User: u, Client: access.ClientNamed(&tx.Reader, clientID),
-		Strength: access.Strength{ACR: how.acr, KnownDevice: how.known},
+		Occasion: access.NewLogin,
+		User:     user,
+		Client:   access.ClientNamed(&tx.Reader, clientID),
+		Strength: access.Strength{ACR: login.acr, KnownDevice: login.known},
 	})
-	return u, how, decision.Refusal(u)
+	return user, login, decision.Refusal(user)
 }
 
-// HasSecondFactor tells whether the user has set up a second factor. Recovery codes alone are none.
+// HasSecondFactor reports whether the user has set up a second factor. Recovery codes alone do not count.
 func HasSecondFactor(r *store.Reader, user iam.ID) bool { return access.HasSecondFactor(r, user) }
 
-// Suffices tells whether a login that was as strong as acr says is still enough for the user. known says that it was in a known device.
+// Suffices reports whether a login of strength acr still meets the requirements of the user's account. known is true
+// if the login was made on a known device.
 func Suffices(r *store.Reader, u iam.User, acr string, known bool) bool {
 	return access.Suffices(r, u, access.Strength{ACR: acr, KnownDevice: known})
 }
 
-// NeedsSecondFactor tells whether the settings or a role require a second factor of the user.
+// NeedsSecondFactor reports whether the settings or one of the user's roles require a second factor.
 func NeedsSecondFactor(r *store.Reader, u iam.User) bool { return access.NeedsSecondFactor(r, u) }
 
-// MayKnowDevices tells whether the user may skip the second factor in known devices.
+// MayKnowDevices reports whether the user may skip the second factor on known devices.
 func MayKnowDevices(r *store.Reader, u iam.User) bool { return access.MayKnowDevices(r, u) }
 
-// checkUsable refuses an account that is disabled, expired or blocked, and says which; see access.Usable.
+// checkUsable returns an error with the reason if the account is disabled, expired or blocked; see access.Usable.
 func checkUsable(tx *store.Tx, m Meta, u iam.User) error {
 	return access.Usable(momentOf(tx, m), u).Refusal(u)
 }
 
-// usableUser returns a user whom checkUsable accepts. It refuses a disabled user as if there were none.
+// usableUser looks up a user and checks the account like checkUsable, but reports a disabled user as not found.
 func usableUser(tx *store.Tx, m Meta, id iam.ID) (iam.User, error) {
-	u, _ := tx.User(id)
-	decision := access.Usable(momentOf(tx, m), u)
+	user, _ := tx.User(id)
+
+	decision := access.Usable(momentOf(tx, m), user)
 	if decision == access.UnknownUser || decision == access.UserDisabled {
-		return u, noUser()
+		return user, noUser()
 	}
-	return u, decision.Refusal(u)
+	return user, decision.Refusal(user)
 }
