@@ -90,24 +90,6 @@ func writeUI(t *testing.T) {
 	}
 }
 
-// TestTemplatesAreNotCopied keeps the program small; see parts.templ.
-func TestTemplatesAreNotCopied(t *testing.T) {
-	files, err := filepath.Glob("*.templ")
-	if err != nil || files == nil {
-		t.Fatal(err, "no templates")
-	}
-	files = append(files, "../../internal/ops/demo/page.templ")
-	for _, name := range files {
-		source, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if templates := strings.Count(string(source), "\ntempl "); templates != strings.Count(string(source), "\n//go:noinline\ntempl ") {
-			t.Errorf("%s has a template without go:noinline", name)
-		}
-	}
-}
-
 // forbidden is what the Content-Security-Policy would refuse, and what is left over if a sentence was not filled in.
 var forbidden = regexp.MustCompile(`(?i) style=|<style| on[a-z]+=|javascript:|data:|about:invalid|\{[a-z]+\}|<script>`)
 

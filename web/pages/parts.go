@@ -21,8 +21,6 @@ func address(to string) templ.SafeURL {
 
 // phrase writes a sentence with names that others chose in it. Each is isolated, so that one in another script does not
 // change the order of the words around it. filled are pairs of placeholder and name.
-//
-//go:noinline
 func phrase(sentence string, filled ...string) templ.Component {
 	return templ.ComponentFunc(func(_ context.Context, w io.Writer) error {
 		pairs := make([]string, 0, len(filled))
