@@ -50,36 +50,69 @@ const longestWish = 500
 // Choose returns the language that fits best. Each wish is a list as in ui_locales or Accept-Language, the strongest
 // wish first; empty and invalid ones are passed over. Without a match it is English.
 func (l *Languages) Choose(wishes ...string) *Language {
-	index, _ := l.match(wishes)
-	return l.all[index].load()
+	for _, wish := range wishes {
+		if _, index, confidence := l.matcher.Match(parseWish(wish)...); confidence != language.No {
+			return l.all[index].load()
+		}
+	}
+	return l.all[0].load()
 }
 
-// Locale returns the tag of the language that Choose returns, or "" if that language only stands in for one that is not offered.
+// Locale returns the tag of the first preference among the wishes, or "" if that language is not offered.
+// Unlike Choose, it never falls back to another language.
 func (l *Languages) Locale(wishes ...string) string {
-	if index, confidence := l.match(wishes); confidence >= language.High {
-		return l.all[index].tag
+	for _, wish := range wishes {
+		if tags := parseWish(wish); len(tags) > 0 {
+			return l.offeredTag(tags[0])
+		}
 	}
 	return ""
+}
+
+// offeredTag returns the tag under which a language is offered, such as es for es-MX, or "".
+func (l *Languages) offeredTag(wanted language.Tag) string {
+	found, index, confidence := l.matcher.Match(wanted)
+
+	// The matcher is also confident of another language that most speakers understand, such as Spanish for Galician.
+	wantedBase, _ := wanted.Base()
+	foundBase, _ := found.Base()
+	if confidence < language.High || foundBase != wantedBase {
+		return ""
+	}
+	return l.all[index].tag
 }
 
 // spacedWeight matches the start of a weight, which may have spaces around its semicolon (RFC 9110 §12.4.2).
 var spacedWeight = regexp.MustCompile(`\s*;\s*[qQ]\s*=\s*`)
 
-func (l *Languages) match(wishes []string) (int, language.Confidence) {
-	for _, wish := range wishes {
-		if wish == "" || len(wish) > longestWish {
-			continue
-		}
-		entries := strings.Fields(spacedWeight.ReplaceAllString(wish, ";q=")) // ui_locales has spaces between the tags
-		tags, _, err := language.ParseAcceptLanguage(strings.Join(entries, ","))
-		if err != nil {
-			continue
-		}
-		if _, index, confidence := l.matcher.Match(tags...); confidence != language.No {
-			return index, confidence
-		}
+// parseWish returns the languages of a wish, the preferred one first. An invalid wish has none.
+func parseWish(wish string) []language.Tag {
+	if wish == "" || len(wish) > longestWish {
+		return nil
 	}
-	return 0, language.No
+
+	entries := strings.Fields(spacedWeight.ReplaceAllString(wish, ";q=")) // ui_locales has spaces between the tags
+	tags, _, err := language.ParseAcceptLanguage(strings.Join(entries, ","))
+	if err != nil {
+		return nil
+	}
+	return tags
+}
+
+// localeChoices are the options of the profile form. They include the person's own tag, such as de-AT from an import,
+// so that saving the form keeps it.
+func (p Profile) localeChoices(t *texts) []Field {
+	languages := cmp.Or(p.Languages, Builtin())
+
+	choices := []Field{{Name: t.Profile.NoLanguage}}
+	for _, offered := range languages.all {
+		choices = append(choices, Field{Name: offered.name, Value: offered.tag})
+	}
+
+	if p.Locale != "" && !slices.Contains(languages.Tags(), p.Locale) {
+		choices = append(choices, Field{Name: p.Locale, Value: p.Locale})
+	}
+	return choices
 }
 
 // With adds the languages of a folder. Each file is named after its language, such as fr.json or pt-BR.json, and has the

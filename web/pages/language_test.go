@@ -50,6 +50,24 @@ func TestLocaleIsNoStandIn(t *testing.T) {
 	}
 }
 
+func TestLocaleIsTheFirstPreference(t *testing.T) {
+	f := func(want string, wishes ...string) {
+		t.Helper()
+		if got := Builtin().Locale(wishes...); got != want {
+			t.Errorf("Locale(%q) = %q, want %q", wishes, got, want)
+		}
+	}
+	f("de", "", "de-AT,en;q=0.8")
+	f("es", "en;q=0.5,es")
+	f("es", "es", "en")
+	f("", "it-IT,it;q=0.9,en-US;q=0.8,en;q=0.7")
+	f("", "it de")
+	f("", "it", "en")
+	f("", "gl,es;q=0.9")
+	f("", "af")
+	f("", "zh-TW,en;q=0.8")
+}
+
 func TestMoreLanguages(t *testing.T) {
 	german, err := embedded.ReadFile("text/de.json")
 	if err != nil {

@@ -319,6 +319,9 @@ type Profile struct {
 
 	NoPassword bool   // a recent sign-in confirms a new email address
 	SignIn     string // address at which such a person signs in again; "" = they need not
+
+	Locale    string     // the person's language as a BCP 47 tag; "" = no preference
+	Languages *Languages // from which they can choose; nil = the built-in ones
 }
 
 // Activity shows people what was done with their account, the latest first.

@@ -120,6 +120,8 @@ type texts struct {
 	}
 	Profile struct {
 		Title, Explain, Change, FirstName, LastName, EmailHint, PasswordHint, Submit, Done, EmailAsked string
+
+		LanguageHint, NoLanguage string
 	}
 	Activity struct {
 		Title, About, Open, Explain, None, ByOther, SignedIn, SignInFailed, SignedOut, Created, Updated, Locked, Unlocked, Revoked string

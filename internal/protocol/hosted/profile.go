@@ -11,7 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
-// Profile lets people change their name, phone number and e-mail address.
+// Profile lets people change their name, phone number, language and e-mail address.
 func (s *Site) Profile(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
 	user, err := s.Accounts.Person(ctx, b.UserID.String())
 	if err != nil {
@@ -20,6 +20,7 @@ func (s *Site) Profile(ctx context.Context, q *Request, b *iam.Browser) (*Reply,
 	p := pages.Profile{
 		Form: pages.Form{Action: PathProfile}, Back: PathAccount, Data: PathData, MayChangeEmail: s.Login.Mailer.Configured(),
 		FirstName: user.FirstName, LastName: user.LastName, Phone: user.Phone, Email: user.Email, Fed: user.Fed,
+		Locale: user.Locale, Languages: s.Languages,
 	}
 	p.NoPassword = !s.Accounts.HasOwnPassword(user)
 	if p.NoPassword && !s.Accounts.LoginReplacesPassword(q.owner(b)) {
@@ -30,6 +31,10 @@ func (s *Site) Profile(ctx context.Context, q *Request, b *iam.Browser) (*Reply,
 	}
 	p.FirstName, p.LastName, p.Phone = q.Form.Get("first_name"), q.Form.Get("last_name"), typed.Phone(q.Form.Get("phone"))
 	wanted := accounts.UserChange{ProfileChange: iam.ProfileChange{FirstName: &p.FirstName, LastName: &p.LastName, Phone: &p.Phone}}
+	if locale := q.Form.Get("locale"); q.Form.Has("locale") && locale != user.Locale { // older forms lack the field
+		p.Locale = locale
+		wanted.Locale = &locale
+	}
 	done := pages.ProfileChanged
 	if email := typed.Email(q.Form.Get("email")); p.MayChangeEmail && email != user.Email {
 		if p.SignIn != "" {

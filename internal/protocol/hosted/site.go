@@ -221,7 +221,7 @@ func isShownOnce(p pages.Page) bool {
 func (s *Site) language(q *Request, r *Reply) *pages.Language {
 	chosen := q.Query.Get("ui_locales")
 	language := s.Languages.Choose(s.languageWishes(q)...)
-	if chosen != "" {
+	if s.Languages.Locale(chosen) != "" { // a fallback in the cookie would later pass for the person's choice
 		const year = 365 * 24 * 3600
 		s.set(r, cookieLanguage, language.Tag, year)
 	}
