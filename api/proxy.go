@@ -15,6 +15,8 @@ type ProxyOptions struct {
 	NodeCA       string   // the file with the authority of the nodes' certificates; default: those of the system
 	// VerifyAddress is Traefik's entry point for its own requests to Keystone; default: 127.0.0.1:8001.
 	VerifyAddress string
+	// OwnTokens are those of Clients whose websites use the Authorization header themselves. Only Keystone's cookie opens them.
+	OwnTokens []string
 }
 
 // ProxyConfig is the configuration of a reverse proxy.

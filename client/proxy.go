@@ -11,7 +11,7 @@ import (
 
 // ProxyConfig returns the configuration of a reverse proxy for Keystone and for the websites of some clients.
 func (c *Client) ProxyConfig(ctx context.Context, o api.ProxyOptions) (out api.ProxyConfig, err error) {
-	query := url.Values{"client": o.Clients, "upstream": o.Upstreams, "node": o.Nodes, "behind": o.Behind}
+	query := url.Values{"client": o.Clients, "upstream": o.Upstreams, "node": o.Nodes, "behind": o.Behind, "own_tokens": o.OwnTokens}
 	for name, value := range map[string]string{
 		"proxy": o.Proxy, "bind": o.Bind, "certificates": o.Certificates, "node_ca": o.NodeCA, "verify_address": o.VerifyAddress,
 	} {
