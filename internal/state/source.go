@@ -16,5 +16,8 @@ func (s *State) Propose(ctx context.Context, o fsm.Origin, cmd fsm.Command) (fsm
 	if c, records := cmd.(fsm.SourceRecorder); records && o.Source != 0 {
 		c.RecordSource(SinceVersion(s, access.MembershipTermsSince, o.Source))
 	}
+	if err := passGate(ctx, o, cmd); err != nil {
+		return fsm.Result{}, err
+	}
 	return s.Proposer.Propose(ctx, o, cmd)
 }
