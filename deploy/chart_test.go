@@ -63,6 +63,22 @@ env:
 	}
 }
 
+func TestChartUserAndGroups(t *testing.T) {
+	ids := regexp.MustCompile(`(runAsUser|runAsGroup|fsGroup):.*`)
+	for value, want := range map[string]string{
+		// Under --reuse-values, a release of 0.8.0 has no such value either.
+		`null`: "runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532",
+
+		`{"runAsUser": 1000680000, "runAsGroup": 0}`:         "runAsUser: 1000680000, runAsGroup: 0, fsGroup: 65532",
+		`{"runAsUser": "", "runAsGroup": "", "fsGroup": ""}`: "",
+	} {
+		made := run(t, "helm", "template", "keystone", "helm/keystone", "--set-json", "podSecurityContext="+value)
+		if got := strings.Join(ids.FindAllString(made, -1), ", "); got != want {
+			t.Errorf("%s gives %q, want %q", value, got, want)
+		}
+	}
+}
+
 func TestChartAppliesAFile(t *testing.T) {
 	const text = "settings:\r\n  KEYSTONE_REGISTRATION: off\r\nroles: [{name: a, description: '{{ Müller & <Söhne> }}'}]\r\n"
 	render := func(text string) string {

@@ -43,6 +43,12 @@ storage:
   size: 10Gi
   className: ""      # the cluster's default
 
+# The pods' user and groups. "" leaves one out, so that OpenShift can choose it. null means the default.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+
 resources:
   requests: {cpu: 250m, memory: 256Mi}
   # Each password that is checked takes 64 MiB for a tenth of a second.

@@ -29,6 +29,11 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- end }}
 
+{{- /* A user or group ID. The default is repeated here, because --reuse-values ignores a newer chart's values.yaml. */ -}}
+{{- define "keystone.id" -}}
+{{- if kindIs "invalid" . }}65532{{ else }}{{ include "keystone.text" . }}{{ end -}}
+{{- end }}
+
 {{- /* The listeners for LDAP and RADIUS that are on, as a YAML list. */ -}}
 {{- define "keystone.listeners" -}}
 {{- range $name, $port := dict "ldap" 389 "ldaps" 636 "radius" 1812 "radsec" 2083 }}

@@ -23,9 +23,11 @@ spec:
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
+        {{- range $field := list "runAsUser" "runAsGroup" "fsGroup" }}
+        {{- with include "keystone.id" (index ($.Values.podSecurityContext | default dict) $field) }}
+        {{ $field }}: {{ . }}
+        {{- end }}
+        {{- end }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
         {{- if or (.Values.listeners).ldap (.Values.listeners).ldaps }}
