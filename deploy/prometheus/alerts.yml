@@ -18,7 +18,11 @@ groups:
           summary: "{{ $labels.instance }} does not answer."
           description: A cluster of three keeps working without this node, but stops if a second node fails. Check the node's log and start it again.
       - alert: KeystoneDown
-        expr: sum by (job) (up{job="keystone"}) == 0
+        # Without pods, the job has no series. It counts as down if it had some lately, unless its nodes have moved to another job.
+        expr: >-
+          sum by (job) (up{job="keystone"}) == 0
+          or (absent(up{job="keystone"}) and on (job) last_over_time(up{job="keystone"}[7d])
+          unless on () (keystone_build_info and on (instance) last_over_time(up{job="keystone"}[7d])))
         for: 30s
         labels: {severity: critical}
         annotations:

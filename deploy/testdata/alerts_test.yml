@@ -1,0 +1,41 @@
+# Run with: promtool test rules deploy/testdata/alerts_test.yml
+rule_files: [../prometheus/alerts.yml]
+tests:
+  - name: no node answers
+    interval: 1m
+    input_series:
+      - {series: 'up{job="keystone", instance="a"}', values: 1 1 0x20}
+    promql_expr_test: &fires
+      - expr: ALERTS{alertname="KeystoneDown"}
+        eval_time: 20m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="KeystoneDown", alertstate="firing", job="keystone", severity="critical"}', value: 1}
+
+  - name: no pod exists, while another cluster runs
+    interval: 1m
+    input_series:
+      - {series: 'up{job="keystone", instance="a"}', values: 1 1 stale}
+      - {series: 'up{job="keystone", instance="b"}', values: 1 1 stale}
+      - {series: 'keystone_build_info{job="staging", instance="c"}', values: 1x20}
+    promql_expr_test: *fires
+
+  - name: a pod was replaced
+    interval: 1m
+    input_series:
+      - {series: 'up{job="keystone", instance="a"}', values: 1 1 stale}
+      - {series: 'up{job="keystone", instance="b"}', values: _ _ 1x20}
+    promql_expr_test: &silent
+      - {expr: 'ALERTS{alertname="KeystoneDown"}', eval_time: 20m, exp_samples: []}
+
+  - name: the job has another name
+    interval: 1m
+    input_series:
+      - {series: 'up{job="auth", instance="a"}', values: 1x20}
+    promql_expr_test: *silent
+
+  - name: the job was renamed
+    interval: 1m
+    input_series:
+      - {series: 'up{job="keystone", instance="a"}', values: 1 1 stale}
+      - {series: 'keystone_build_info{job="auth", instance="a"}', values: _ _ 1x20}
+    promql_expr_test: *silent
