@@ -51,6 +51,9 @@ func (a *API) verifyRoutes() []engine.Route {
 						"Without this parameter, visitors must sign in even on the application's public paths (the field `open_paths`). " +
 						"And if the application has several hosts, a sign-in covers only the host where it began.\n\n" +
 						"The command `keystone proxy config` writes a proxy configuration that sets this parameter for you.", Schema: engine.Object{{"type", "string"}}},
+					{Name: "tokens", Text: "Send `ignore` if the website uses the Authorization header for its own tokens. " +
+						"Keystone then treats that header as absent, even if it holds a Keystone token, so visitors need the website's cookie. " +
+						"This works only together with the query parameter `application`.", Schema: engine.Object{{"type", "string"}}},
 				},
 				Headers: []string{"X-Auth-Subject", "X-Auth-Type", "X-Auth-Client-Id", "X-Auth-Username", "X-Auth-Username-Encoded", "X-Auth-Scope", "X-Auth-Roles"},
 				Fails:   []iam.Code{iam.InsufficientScope, iam.Forbidden, iam.RateLimitExceeded, iam.InvalidRequest},

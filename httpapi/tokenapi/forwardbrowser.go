@@ -17,6 +17,9 @@ import (
 // verifyBrowser answers a proxy that asks about an open path, or about a browser: one with the cookie of the application, or one that
 // is to sign in. Whoever presents a token, and everybody else, is left to verify.
 func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
+	if err := dropIgnoredAuthorization(x); err != nil {
+		return true, err
+	}
 	mode, err := proxyMode(x)
 	if err != nil {
 		return true, err
