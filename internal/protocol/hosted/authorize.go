@@ -14,36 +14,43 @@ import (
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
-// Authorize is the authorization endpoint (RFC 6749 §3.1, OpenID Connect Core §3.1.2).
+// Authorize handles the authorization endpoint (RFC 6749 §3.1, OpenID Connect Core §3.1.2).
 func (s *Site) Authorize(ctx context.Context, q *Request) (*Reply, error) {
-	if reply := s.elsewhere(q, q.parameters()); reply != nil {
+	parameters := q.parameters()
+	if reply := s.redirectForCookies(q, parameters); reply != nil {
 		return reply, nil
 	}
-	q.From.Diagnosis.At(q.parameters().Get("client_id"))
-	if err := s.SignIn.Meet(ctx, q.From, q.parameters().Get("client_id")); err != nil {
+
+	clientID := parameters.Get("client_id")
+	q.From.Diagnosis.At(clientID)
+	if err := s.SignIn.Meet(ctx, q.From, clientID); err != nil {
 		return nil, err
 	}
-	r, err := s.SignIn.Begin(ctx, q.parameters())
+
+	request, err := s.SignIn.Begin(ctx, parameters)
 	if err != nil {
-		s.report(r, err)
-		return s.refuse(ctx, q, r, q.From.Diagnosis.Fail(err))
+		s.report(request, err)
+		return s.refuse(ctx, q, request, q.From.Diagnosis.Fail(err))
 	}
-	b, err := s.browser(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	p, err := s.SignIn.Go(ctx, r, b)
+
+	browser, err := s.browser(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	if p.Step == signin.Refuse {
-		s.noteRefusal(q, p)
-		return s.refuse(ctx, q, r, p.Refusal)
+
+	progress, err := s.SignIn.Go(ctx, request, browser)
+	if err != nil {
+		return nil, err
 	}
-	return s.lead(ctx, q, new(Reply), p)
+	if progress.Step == signin.Refuse {
+		s.noteRefusal(q, progress)
+		return s.refuse(ctx, q, request, progress.Refusal)
+	}
+
+	return s.sendToStep(ctx, q, new(Reply), progress)
 }
 
-// parameters are those of the address, or of the form.
+// parameters returns the form of a POST request, and the query of any other request.
 func (q *Request) parameters() url.Values {
 	if q.isPost() {
 		return q.Form
@@ -51,129 +58,183 @@ func (q *Request) parameters() url.Values {
 	return q.Query
 }
 
-// fieldMoved marks a request that was sent to the site's own name. A proxy may hide that name from Keystone, which would else send
-// the browser round in a circle.
+// fieldMoved marks a request that was already redirected to Keystone's public host name. It prevents a redirect loop
+// behind a proxy that hides that name from Keystone.
 const fieldMoved = "moved"
 
-// elsewhere sends a browser to where its cookies are: by the name that the site has, and with a GET, because forms of other sites
-// bring no cookies (SameSite=Lax).
-func (s *Site) elsewhere(q *Request, parameters url.Values) *Reply {
-	there := s.isHere(q) || parameters.Get(fieldMoved) != "" || parameters.Get("prompt") == "none"
-	if there && !q.isPost() {
+// redirectForCookies redirects a request that cannot carry Keystone's cookies, and returns nil for any other request.
+// Browsers send the cookies only to the public host name, and not with a POST from another site (SameSite=Lax).
+func (s *Site) redirectForCookies(q *Request, parameters url.Values) *Reply {
+	hostAccepted := s.isHere(q) || parameters.Get(fieldMoved) != "" || parameters.Get("prompt") == "none"
+	if hostAccepted && !q.isPost() {
 		return nil
 	}
-	if !there {
+
+	if !hostAccepted {
 		parameters.Set(fieldMoved, "1")
 	}
 	return redirect(s.SignIn.Issuer() + q.Path + "?" + parameters.Encode())
 }
 
-// refuse tells the application what is wrong with its request, or the person if nobody knows where the application is.
+// refuse sends an error to the application. Without a verified redirect URI, the user sees the error instead.
 func (s *Site) refuse(ctx context.Context, q *Request, r signin.Request, err error) (*Reply, error) {
 	refusal, ok := signin.AsRefusal(err)
 	if !ok || r.RedirectURI == "" {
 		return nil, err
 	}
-	// Where anybody can register an application, an error must not be enough to send people there: a link that begins with the name of
-	// this site would lead to any other (RFC 9700 §4.11.2). In a frame, the address bar stays as it is.
-	if q.FetchDest == "document" && s.SignIn.Introduced(r.Grant.Client) {
+
+	// An attacker could register an application and provoke an error, to make a link to Keystone lead to any site
+	// (RFC 9700 §4.11.2). A redirect within a frame is harmless, because the address bar does not change.
+	isOpenRedirect := q.FetchDest == "document" && s.SignIn.Introduced(r.Grant.Client)
+	if isOpenRedirect {
 		return nil, iam.Errorf(iam.InvalidRequest, "%s", refusal.Message)
 	}
+
 	return s.answer(ctx, q, new(Reply), "", s.SignIn.Refused(r, refusal))
 }
 
-// goOn leads the browser to whatever comes next.
-func (s *Site) goOn(ctx context.Context, q *Request, reply *Reply, r signin.Request, b *iam.Browser) (*Reply, error) {
-	q.From.Diagnosis.At(r.Grant.Client)
-	p, err := s.SignIn.Go(ctx, r, b)
+// continueSignIn determines the next step of a sign-in, and sends the browser there.
+func (s *Site) continueSignIn(
+	ctx context.Context, q *Request, reply *Reply, request signin.Request, browser *iam.Browser,
+) (*Reply, error) {
+	q.From.Diagnosis.At(request.Grant.Client)
+
+	progress, err := s.SignIn.Go(ctx, request, browser)
 	if err != nil {
 		return nil, err
 	}
-	return s.lead(ctx, q, reply, p)
+	return s.sendToStep(ctx, q, reply, progress)
 }
 
-// lead sends the browser to the page of the next step, or back to the application.
-func (s *Site) lead(ctx context.Context, q *Request, reply *Reply, p signin.Progress) (*Reply, error) {
+// stepPages has the path of the page for each step that needs the user's input.
+var stepPages = map[signin.Step]string{
+	signin.LogIn:   PathLogin,
+	signin.Prove:   PathFactor,
+	signin.Select:  PathChoose,
+	signin.Consent: PathConsent,
+}
+
+// sendToStep sends the browser to the page of the next step, or back to the application.
+func (s *Site) sendToStep(ctx context.Context, q *Request, reply *Reply, p signin.Progress) (*Reply, error) {
 	if p.Step == signin.Deny {
 		return s.deny(q, reply, p)
 	}
+
 	s.noteRefusal(q, p)
 	if p.Step == signin.Done {
 		s.noteOpened(q, p.Client.ID)
 	}
-	next := map[signin.Step]string{signin.LogIn: PathLogin, signin.Prove: PathFactor, signin.Select: PathChoose, signin.Consent: PathConsent}[p.Step]
-	if next == "" {
+
+	page, needsInput := stepPages[p.Step]
+	if !needsInput {
 		s.forgetWayBack(q, p.Client.ClientID)
 		return s.answer(ctx, q, reply, p.Client.Name, p.Answer)
 	}
+
 	reply.Status = http.StatusSeeOther
-	reply.Location = with(next, fieldRequest, s.SignIn.Seal(p.Request, s.visit(q)))
+	reply.Location = with(page, fieldRequest, s.SignIn.Seal(p.Request, s.visit(q)))
 	return reply, nil
 }
 
-// answer sends the browser to an application or a provider. Without a name, the page shows the host.
+// answer sends the browser to an application or identity provider, with a redirect or a self-submitting form. The
+// form's page shows the name app, or the destination's host if app is empty.
 func (s *Site) answer(ctx context.Context, q *Request, reply *Reply, app string, a *signin.Answer) (*Reply, error) {
 	if err := s.SignIn.Sign(ctx, a); err != nil {
 		return nil, err
 	}
+
 	if !a.FormPost {
-		reply.Status, reply.Location = http.StatusSeeOther, a.Location()
+		reply.Status = http.StatusSeeOther
+		reply.Location = a.Location()
 		return reply, nil
 	}
-	nonce := rand.Text()
-	form := pages.Form{Action: a.RedirectURI}
-	for _, p := range a.Parameters {
-		form.Hidden = append(form.Hidden, pages.Field{Name: p[0], Value: p[1]})
+
+	page := pages.FormPost{
+		Nonce: rand.Text(),
+		Form:  pages.Form{Action: a.RedirectURI},
+		App:   cmp.Or(app, hostOf(a.RedirectURI)),
 	}
-	reply.Policy = strings.Replace(policy, "script-src 'self'", "script-src 'self' 'nonce-"+nonce+"'", 1)
-	return s.show(q, reply, http.StatusOK, pages.FormPost{Form: form, App: cmp.Or(app, hostOf(a.RedirectURI)), Nonce: nonce})
+	for _, p := range a.Parameters {
+		page.Form.Hidden = append(page.Form.Hidden, pages.Field{Name: p[0], Value: p[1]})
+	}
+
+	// The nonce permits the inline script that submits the form.
+	reply.Policy = strings.Replace(policy, "script-src 'self'", "script-src 'self' 'nonce-"+page.Nonce+"'", 1)
+	return s.show(q, reply, http.StatusOK, page)
 }
 
-// Consent asks the person whether an application may have what it wants.
+// Consent shows the page on which the user allows or denies an application's request, and handles its form.
 func (s *Site) Consent(ctx context.Context, q *Request) (*Reply, error) {
-	r, there, err := s.travelling(q)
-	if err != nil || !there {
+	request, found, err := s.travelling(q)
+	if err != nil || !found {
 		return redirect(s.next(q)), err
 	}
-	b, err := s.browser(ctx, q)
+
+	browser, err := s.browser(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.SignIn.Go(ctx, r, b)
-	switch {
-	case err != nil:
-		return nil, err
-	case p.Step != signin.Consent, q.isPost() && q.adopted:
-		return s.lead(ctx, q, new(Reply), p)
-	case q.isPost() && r.Device != nil:
-		return s.answerDevice(ctx, q, p, b, q.Form.Get(pages.Answer) == pages.Allow)
-	case q.isPost() && q.Form.Get(pages.Answer) == pages.Allow:
-		if r, err = s.SignIn.Allow(ctx, q.From, p, b.UserID); err != nil {
-			return nil, err
-		}
-		return s.goOn(ctx, q, new(Reply), r, b)
-	case q.isPost():
-		return s.answer(ctx, q, new(Reply), p.Client.Name, s.SignIn.Denied(r))
-	}
-	person, err := s.person(b.UserID)
+
+	progress, err := s.SignIn.Go(ctx, request, browser)
 	if err != nil {
 		return nil, err
 	}
+
+	// A form that was shown in another browser does not prove that this user has agreed.
+	isForeignForm := q.isPost() && q.adopted
+	if progress.Step != signin.Consent || isForeignForm {
+		return s.sendToStep(ctx, q, new(Reply), progress)
+	}
+
+	if !q.isPost() {
+		return s.showConsent(q, request, progress, browser.UserID)
+	}
+
+	allowed := q.Form.Get(pages.Answer) == pages.Allow
+	if request.Device != nil {
+		return s.answerDevice(ctx, q, progress, browser, allowed)
+	}
+	if !allowed {
+		return s.answer(ctx, q, new(Reply), progress.Client.Name, s.SignIn.Denied(request))
+	}
+
+	request, err = s.SignIn.Allow(ctx, q.From, progress, browser.UserID)
+	if err != nil {
+		return nil, err
+	}
+	return s.continueSignIn(ctx, q, new(Reply), request, browser)
+}
+
+func (s *Site) showConsent(q *Request, r signin.Request, p signin.Progress, user iam.ID) (*Reply, error) {
+	person, err := s.person(user)
+	if err != nil {
+		return nil, err
+	}
+
 	page := pages.Consent{
-		Form: q.form(PathConsent), App: p.Client.Name, Site: siteOf(p.Client), Verified: !p.Client.ThirdParty || p.Client.Trusted,
-		Person: person, NotYou: q.onward(PathLogin, fieldOther, "1"),
-		Scopes: s.describe(p.Scopes), ReturnsTo: hostOf(r.RedirectURI),
+		Form:      q.form(PathConsent),
+		App:       p.Client.Name,
+		Site:      siteOf(p.Client),
+		Verified:  !p.Client.ThirdParty || p.Client.Trusted,
+		Person:    person,
+		NotYou:    q.onward(PathLogin, fieldOther, "1"),
+		Scopes:    s.describe(p.Scopes),
+		ReturnsTo: hostOf(r.RedirectURI),
 	}
 	if r.Device != nil {
-		page.Device, page.SSH = &pages.Device{Code: r.Device.UserCode, Address: r.Device.IP}, p.Client.Linux
+		page.Device = &pages.Device{Code: r.Device.UserCode, Address: r.Device.IP}
+		page.SSH = p.Client.Linux
 	}
+
 	return s.show(q, new(Reply), http.StatusOK, page)
 }
 
-// form is one that carries on what came with the address of the page.
+// form returns a form whose hidden fields pass this page's parameters on to the next request.
 func (q *Request) form(action string) pages.Form {
+	passedOn := []string{fieldRequest, fieldOther, fieldToken, fieldNext, fieldFound, fieldGroup, fieldApplication}
+
 	f := pages.Form{Action: action}
-	for _, name := range []string{fieldRequest, fieldOther, fieldToken, fieldNext, fieldFound, fieldGroup, fieldApplication} {
+	for _, name := range passedOn {
 		if value := q.value(name); value != "" {
 			f.Hidden = append(f.Hidden, pages.Field{Name: name, Value: value})
 		}
@@ -181,27 +242,26 @@ func (q *Request) form(action string) pages.Form {
 	return f
 }
 
-// siteOf is the website of an application. One that introduced itself can claim any, so what counts is where its document is, or else
-// where all of its redirect URIs lead.
+// siteOf returns the host to show as an application's website, or "". A self-registered application can claim any
+// website, so the host must be that of its metadata document, or of all its redirect URIs.
 func siteOf(c iam.Client) string {
 	site := hostOf(c.WebsiteURL)
+	isOnOtherHost := func(uri string) bool { return hostOf(uri) != site }
+
 	switch {
 	case c.Registrant == iam.RegisteredByDocument:
 		return hostOf(c.ClientID)
-	case c.Registrant != "" && slices.ContainsFunc(c.RedirectURIs, func(uri string) bool { return hostOf(uri) != site }):
+	case c.Registrant != "" && slices.ContainsFunc(c.RedirectURIs, isOnOtherHost):
 		return ""
 	}
 	return site
 }
 
-// hostOf is the host of an address, or the scheme of a native application's.
+// hostOf returns the host of a URL. For a native application's URL without a host, it returns the scheme.
 func hostOf(address string) string {
 	u, err := url.Parse(address)
-	switch {
-	case err != nil:
+	if err != nil {
 		return ""
-	case u.Host != "":
-		return u.Host
 	}
-	return u.Scheme
+	return cmp.Or(u.Host, u.Scheme)
 }

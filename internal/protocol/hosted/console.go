@@ -13,7 +13,7 @@ const PathConsole = "/console"
 // Console sends a browser to where it can sign in. It returns nil for one that has a cookie, which gets the console: who may
 // use that is decided when it asks for a token.
 func (s *Site) Console(q *Request) *Reply {
-	if reply := s.elsewhere(q, q.Query); reply != nil {
+	if reply := s.redirectForCookies(q, q.Query); reply != nil {
 		return reply
 	}
 	if s.cookie(q, cookieBrowser) != "" {

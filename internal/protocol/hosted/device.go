@@ -37,7 +37,7 @@ func (s *Site) Device(ctx context.Context, q *Request) (*Reply, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.goOn(ctx, q, new(Reply), r, b)
+	return s.continueSignIn(ctx, q, new(Reply), r, b)
 }
 
 func (s *Site) askUserCode(q *Request, faults []pages.Fault) (*Reply, error) {

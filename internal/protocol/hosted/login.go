@@ -39,7 +39,7 @@ func (s *Site) SignInPage(ctx context.Context, q *Request) (*Reply, error) {
 			return nil, err
 		}
 		if p.Step != signin.LogIn {
-			return s.lead(ctx, q, new(Reply), p)
+			return s.sendToStep(ctx, q, new(Reply), p)
 		}
 	}
 	return s.askPassword(ctx, q, r, there, b, signin.Credentials{Username: r.Name}, nil)
@@ -111,7 +111,7 @@ func (s *Site) signedIn(ctx context.Context, q *Request, r signin.Request, there
 	case !r.Subject.IsZero() && r.Subject != now.UserID:
 		return s.answer(ctx, q, reply, "", s.SignIn.WrongPerson(r))
 	}
-	return s.goOn(ctx, q, reply, r, now)
+	return s.continueSignIn(ctx, q, reply, r, now)
 }
 
 func (s *Site) askPassword(ctx context.Context, q *Request, r signin.Request, there bool, b *iam.Browser, c signin.Credentials, faults []pages.Fault) (*Reply, error) {
@@ -169,10 +169,10 @@ func (s *Site) Choose(ctx context.Context, q *Request) (*Reply, error) {
 	case err != nil:
 		return nil, err
 	case b == nil, q.isPost() && q.adopted:
-		return s.goOn(ctx, q, new(Reply), r, b)
+		return s.continueSignIn(ctx, q, new(Reply), r, b)
 	case q.isPost() && q.Form.Get(pages.Answer) == pages.Continue:
 		r.Select = false
-		return s.goOn(ctx, q, new(Reply), r, b)
+		return s.continueSignIn(ctx, q, new(Reply), r, b)
 	case q.isPost():
 		return redirect(q.onward(PathLogin, fieldOther, "1")), nil
 	}

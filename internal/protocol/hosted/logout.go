@@ -12,7 +12,7 @@ import (
 
 // EndSession is the logout endpoint for applications (OpenID Connect RP-Initiated Logout 1.0 §2).
 func (s *Site) EndSession(ctx context.Context, q *Request) (*Reply, error) {
-	if reply := s.elsewhere(q, q.parameters()); reply != nil {
+	if reply := s.redirectForCookies(q, q.parameters()); reply != nil {
 		return reply, nil
 	}
 	b, err := s.browser(ctx, q)

@@ -43,7 +43,7 @@ func (s *Site) beginSAML(ctx context.Context, q *Request, r signin.Request) (*Re
 	if err != nil {
 		return nil, err
 	}
-	return s.goOn(ctx, q, new(Reply), r, b)
+	return s.continueSignIn(ctx, q, new(Reply), r, b)
 }
 
 // message is the SAML message that a browser brought.

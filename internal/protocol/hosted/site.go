@@ -257,7 +257,7 @@ func (s *Site) Own(h Handler) Handler {
 		}
 		s.mailInPageLanguage(q)
 		if !q.isPost() {
-			if reply := s.elsewhere(q, q.Query); reply != nil {
+			if reply := s.redirectForCookies(q, q.Query); reply != nil {
 				return reply, nil
 			}
 		}

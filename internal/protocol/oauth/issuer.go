@@ -13,7 +13,11 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// issue makes the tokens for an authorization. Every access token comes from here.
+// clockDifference is the number of seconds by which the claim nbf is backdated. Many verifiers allow no clock skew,
+// and would refuse a new token if their clock were slightly behind.
+const clockDifference = 30
+
+// issue creates the tokens for an authorized request. Every access token is issued here.
 func (s *Service) issue(ctx context.Context, a authorization) (Answer, error) {
 	if err := checkBinding(a.client, a.bound); err != nil {
 		return Answer{}, err
@@ -21,46 +25,61 @@ func (s *Service) issue(ctx context.Context, a authorization) (Answer, error) {
 	if err := s.followDirectory(ctx, a); err != nil {
 		return Answer{}, err
 	}
+
+	// Service tokens and exchanged tokens write nothing to the log.
 	if a.commit == nil {
 		return s.signAccessToken(ctx, a, s.Now())
 	}
-	refresh := ""
+
+	var firstRefreshToken string
 	if a.login != nil {
-		a.session, refresh = s.newSession(a)
+		a.session, firstRefreshToken = s.newSession(a)
 	}
-	if _, _, err := s.accessClaims(a, s.Now()); err != nil { // a request that cannot be answered must spend nothing
+
+	// Try the claims first. A request that cannot get a token must not use up its code or refresh token.
+	if _, _, err := s.accessClaims(a, s.Now()); err != nil {
 		return Answer{}, err
 	}
-	done, err := a.commit(ctx, *a.session)
+
+	stored, err := a.commit(ctx, *a.session)
 	if err != nil {
 		return Answer{}, err
 	}
+
+	// Continue with the stored session and client, because this node's data may have been stale before the commit.
 	a.committed = true
-	a.session, a.standard, a.ask.Scope = &done.session, done.session.Standard, done.session.Narrowed
-	if a.client, err = s.clientOf(done.session); err != nil { // this node may have been behind until now
-		return Answer{}, err
-	}
-	answer, err := s.signAccessToken(ctx, a, done.issued)
+	a.session = &stored.session
+	a.standard = stored.session.Standard
+	a.ask.Scope = stored.session.Narrowed
+	a.client, err = s.clientOf(stored.session)
 	if err != nil {
 		return Answer{}, err
 	}
-	answer.Index = done.index
+
+	answer, err := s.signAccessToken(ctx, a, stored.issued)
+	if err != nil {
+		return Answer{}, err
+	}
+	answer.Index = stored.index
+
 	if a.client == nil || a.client.AllowsGrant(GrantRefreshToken) {
-		answer.RefreshToken = cmp.Or(refresh, done.refresh)
+		answer.RefreshToken = cmp.Or(firstRefreshToken, stored.refresh)
 	}
 	if a.client != nil && a.client.KeycloakTokens {
-		answer = withKeycloakRefresh(answer, done)
+		answer = withKeycloakRefresh(answer, stored)
 	}
+
 	answer.IDToken, err = s.signIDToken(ctx, a, answer.AccessToken)
 	return answer, err
 }
 
-// followDirectory lets the directory that owns the user's account have its say before a token is made.
+// followDirectory updates an account that an LDAP directory owns, and refuses a user who may no longer sign in there.
 func (s *Service) followDirectory(ctx context.Context, a authorization) error {
 	user, ok := a.user()
 	if !ok {
 		return nil
 	}
+
 	err := s.Login.FollowDirectory(ctx, user)
 	if iam.CodeOf(err) == iam.AccountDisabled {
 		return iam.Errorf(iam.InvalidGrant, "The user can no longer sign in.").Because(iam.CauseLeftDirectory)
@@ -68,59 +87,90 @@ func (s *Service) followDirectory(ctx context.Context, a authorization) error {
 	return err
 }
 
-// newSession builds the session for a login, and its first refresh token.
+// newSession builds the session for a login, and its first refresh token. It stores nothing.
 func (s *Service) newSession(a authorization) (*iam.Session, string) {
-	l, id := a.login, iam.NewID()
+	login := a.login
+	id := iam.NewID()
 	refresh := token.NewRefreshToken(id)
+
 	session := &iam.Session{
-		ID: id, UserID: l.user, Scope: l.grant.Scope, Audience: l.grant.Audience, Narrowed: a.ask.Scope,
-		IDTokenClaims: l.grant.IDTokenClaims, UserinfoClaims: l.grant.UserinfoClaims, AskedACR: l.grant.ACR,
-		Browser: l.browser, Offline: l.offline, SAML: l.saml, IP: l.from.IP, UserAgent: l.from.UserAgent,
-		Family: refresh.Family(), Refresh: refresh.Digest(), TokenID: iam.NewID().String(),
-		Standard: a.standard, Binding: a.bound, ExpiresAt: s.sessionEnd(a.client),
+		ID:             id,
+		UserID:         login.user,
+		Scope:          login.grant.Scope,
+		Audience:       login.grant.Audience,
+		Narrowed:       a.ask.Scope,
+		IDTokenClaims:  login.grant.IDTokenClaims,
+		UserinfoClaims: login.grant.UserinfoClaims,
+		AskedACR:       login.grant.ACR,
+		Browser:        login.browser,
+		Offline:        login.offline,
+		SAML:           login.saml,
+		IP:             login.from.IP,
+		UserAgent:      login.from.UserAgent,
+		Family:         refresh.Family(),
+		Refresh:        refresh.Digest(),
+		TokenID:        iam.NewID().String(),
+		Standard:       a.standard,
+		Binding:        a.bound,
+		ExpiresAt:      s.sessionEnd(a.client),
 	}
 	if a.client != nil {
 		session.ClientID = a.client.ClientID
 	}
-	if l.lifetime > 0 {
-		session.ExpiresAt = s.Now().Add(l.lifetime)
+	if login.lifetime > 0 {
+		session.ExpiresAt = s.Now().Add(login.lifetime)
 	}
+
 	return session, refresh.Reveal()
 }
 
-// sessionEnd is when a refresh token that is issued now expires.
+// sessionEnd returns the expiry time for a refresh token that is issued now.
 func (s *Service) sessionEnd(client *iam.Client) iam.Time {
 	return s.Now().Add(time.Duration(access.SessionSeconds(s.View.Settings(), client)) * time.Second)
 }
 
+// signAccessToken returns an answer with a signed access token, but without a refresh token or an ID token.
 func (s *Service) signAccessToken(ctx context.Context, a authorization, issued iam.Time) (Answer, error) {
 	prepared, err := s.claimsToSign(a, issued)
 	if err != nil {
 		return Answer{}, err
 	}
+
 	format := formatOf(a.client, s.View.Settings())
 	if err := s.keepKeyFor(ctx, format.Algorithm); err != nil {
 		return Answer{}, err
 	}
+
 	signed, id, err := prepared.sign(s.View.Keys(), format, s.Now())
-	c := prepared.claims
 	return Answer{
-		AccessToken: signed, Scope: iam.JoinScopes(prepared.scope), TokenID: id, SessionID: c.SessionID,
-		ExpiresIn: c.ExpiresAt - c.IssuedAt, Bound: c.KeyThumbprint != "", Exchanged: a.source != nil,
+		AccessToken: signed,
+		Scope:       iam.JoinScopes(prepared.scope),
+		TokenID:     id,
+		SessionID:   prepared.claims.SessionID,
+		ExpiresIn:   prepared.claims.ExpiresAt - prepared.claims.IssuedAt,
+		Bound:       prepared.claims.KeyThumbprint != "",
+		Exchanged:   a.source != nil,
 	}, err
 }
 
-// accessClaims returns what the access token says at this moment, and the whole scope that it stands for: there may be no room for
-// all of it.
+// accessClaims builds the claims of an access token from the current state. It also returns all granted scopes,
+// because the token may not have room to list them all.
 func (s *Service) accessClaims(a authorization, issued iam.Time) (*token.Claims, []string, error) {
 	settings := s.View.Settings()
-	c := &token.Claims{Issuer: settings.Issuer, IssuedAt: issued.Unix(), NotBefore: issued.Unix() - clockDifference, Binding: a.bound}
+	c := &token.Claims{
+		Issuer:    settings.Issuer,
+		IssuedAt:  issued.Unix(),
+		NotBefore: issued.Unix() - clockDifference,
+		Binding:   a.bound,
+	}
 	if a.standard {
 		c.Issuer = cmp.Or(settings.Provider(), c.Issuer)
 	}
 	if a.client != nil {
-		c.ClientID, c.ClientGeneration = a.client.ClientID, a.client.Generation
+		c.ClientID = a.client.ClientID
+		c.ClientGeneration = a.client.Generation
 	}
+
 	fill := s.fillForService
 	switch {
 	case a.session != nil:
@@ -128,128 +178,203 @@ func (s *Service) accessClaims(a authorization, issued iam.Time) (*token.Claims,
 	case a.source != nil:
 		fill = s.fillForExchange
 	}
-	if err := s.State.Read(func(r *store.Reader) error {
+
+	err := s.State.Read(func(r *store.Reader) error {
 		m := s.moment(r)
 		if err := fill(m, a, c); err != nil {
 			return err
 		}
+
 		if iam.IsForExpiredFeed(c.ClientID, c.Audience) {
-			return nil
+			return nil // an administrator needs this restricted token to renew the feed
 		}
 		return s.checkFeed(m, a)
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, nil, err
 	}
-	scope := c.Scope
+
+	granted := c.Scope
 	if err := s.View.Keys().Fit(c, s.Now()); err != nil {
 		return nil, nil, err
 	}
-	// Introspection looks the rest up in the session or the client, which do not know what each token was narrowed to.
-	if c.MoreScopes && (len(a.ask.Scope) > 0 || a.source != nil || a.session != nil && a.client != nil && a.client.ThirdParty) {
+
+	// Introspection looks up omitted scopes in the session or the client. For a token with fewer scopes than these
+	// have, that would grant too much.
+	forThirdParty := a.session != nil && a.client != nil && a.client.ThirdParty
+	narrowed := len(a.ask.Scope) > 0 || a.source != nil || forThirdParty
+	if c.MoreScopes && narrowed {
 		return nil, nil, iam.Errorf(iam.InvalidScope, "The token would be too large: ask for fewer scopes.")
 	}
-	return c, scope, nil
+
+	return c, granted, nil
 }
 
-// checkFeed says why a fed user or client gets no token once the feed is over.
+// checkFeed refuses a user or client that came with a site's feed, if that feed has expired.
 func (s *Service) checkFeed(m access.Moment, a authorization) error {
 	term := s.View.FeedTerm()
 	if term == nil {
 		return nil
 	}
-	user, code := iam.User{}, iam.ClientDisabled
+
+	var user iam.User
+	code := iam.ClientDisabled
 	if id, isPerson := a.user(); isPerson {
 		user, _ = m.State.User(id)
 		code = iam.InvalidGrant
 	}
+
 	if !access.EndsWithFeed(m.State, user, a.client) {
 		return nil
 	}
 	return access.AdmitByFeed(*term, m.Now).SiteRefusal(code)
 }
 
+// fillForService fills in the claims of a token that a client gets for itself.
 func (s *Service) fillForService(m access.Moment, a authorization, c *token.Claims) error {
 	rights, err := access.GrantService(m, a.client, a.ask)
-	c.Type, c.Subject, c.ID, c.Epoch = token.TypeService, a.client.ClientID, iam.NewID().String(), s.View.Epoch().Number
+	if err != nil {
+		return err
+	}
+
+	c.Type = token.TypeService
+	c.Subject = a.client.ClientID
+	c.ID = iam.NewID().String()
+	c.Epoch = s.View.Epoch().Number
 	setRights(m, c, rights, nil, a.client)
+
 	c.Mapped = token.MembersOf(claims.ForService(m.State, a.client))
 	if a.client.KeycloakTokens {
 		s.addKeycloakAudiences(c, a, claims.ServiceAccount(m.State, a.client))
 	}
-	return err
+	return nil
 }
 
+// fillForSession fills in the claims of a user's token, at a login or a refresh.
 func (s *Service) fillForSession(m access.Moment, a authorization, c *token.Claims) error {
 	session := a.session
+
 	m.State.ShareRows()
 	subject, err := resolveUser(m.State, session.UserID)
 	if err != nil {
 		return err
 	}
-	// The command has admitted the person, but before version 5 it counts the groups of a disabled provider too.
-	if a.committed && a.client != nil && !subject.Opens(a.client) {
+
+	// The command has checked this already, but before command version 5 it also counts a disabled provider's groups.
+	notAssigned := a.committed && a.client != nil && !subject.Opens(a.client)
+	if notAssigned {
 		return access.NotAssigned.Refusal(subject.User)
 	}
-	rights, err := access.Grant(m, subject, a.client, access.Ask{Scope: session.Scope, Audience: session.Audience}, a.ask)
-	// Not beyond the session, by whose end every token of it can be taken back.
-	rights.Seconds = min(rights.Seconds, access.WithinSharedSession(m.State, session.Browser, session.ExpiresAt.Unix())-c.IssuedAt)
-	c.Type, c.Subject, c.ID, c.SessionID = token.TypeAccess, session.UserID.String(), session.TokenID, session.ID
-	c.Epoch, c.AuthTime, c.ACR, c.AMR = s.View.Epoch().Of(session.Index), session.AuthTime.Unix(), session.ShownACR(), session.AMR
-	afterFeed := access.OnlyMendsFeed(m, subject.User, a.client)
-	if afterFeed {
+
+	askedAtLogin := access.Ask{Scope: session.Scope, Audience: session.Audience}
+	rights, err := access.Grant(m, subject, a.client, askedAtLogin, a.ask)
+	if err != nil {
+		return err
+	}
+
+	// Tokens are revoked through their session, so they must not outlive it.
+	sessionEnd := access.WithinSharedSession(m.State, session.Browser, session.ExpiresAt.Unix())
+	rights.Seconds = min(rights.Seconds, sessionEnd-c.IssuedAt)
+
+	c.Type = token.TypeAccess
+	c.Subject = session.UserID.String()
+	c.ID = session.TokenID
+	c.SessionID = session.ID
+	c.Epoch = s.View.Epoch().Of(session.Index)
+	c.AuthTime = session.AuthTime.Unix()
+	c.ACR = session.ShownACR()
+	c.AMR = session.AMR
+
+	// After a site's feed has expired, administrators from that feed keep only the rights that they need to renew it.
+	feedExpired := access.OnlyMendsFeed(m, subject.User, a.client)
+	if feedExpired {
 		rights = access.RightsAfterDeadline(rights)
 	}
 	setRights(m, c, rights, subject, a.client)
-	if s.View.DescribePerson(m.State, c, subject); afterFeed {
+
+	s.View.DescribePerson(m.State, c, subject)
+	if feedExpired {
 		c.Roles = nil
 	}
+
 	if a.client != nil && a.client.KeycloakTokens {
 		s.addKeycloakAudiences(c, a, subject)
 	}
-	return err
+	return nil
 }
 
+// fillForExchange fills in the claims of a token that a client gets in exchange for a user's token (RFC 8693).
 func (s *Service) fillForExchange(m access.Moment, a authorization, c *token.Claims) error {
 	source := a.source
-	id, _ := iam.ParseID(source.Subject) // the view has found its user
+
+	id, _ := iam.ParseID(source.Subject) // cannot fail: verifying the token has found the user by this ID
 	subject, err := resolveUser(m.State, id)
 	if err != nil {
 		return err
 	}
-	if decision := s.admitDelegated(m.State, subject.User, a.client, source); decision != access.Admitted {
-		return iam.Errorf(iam.InvalidRequest, "The subject_token belongs to a user who is not allowed to use this client.").Because(iam.Cause(decision))
+
+	decision := s.admitDelegated(m.State, subject.User, a.client, source)
+	if decision != access.Admitted {
+		return iam.Errorf(iam.InvalidRequest,
+			"The subject_token belongs to a user who is not allowed to use this client.").Because(iam.Cause(decision))
 	}
-	had := access.Rights{Scope: source.Scope, Audience: source.Audience, Seconds: source.ExpiresAt - c.IssuedAt}
-	rights, err := access.GrantExchange(m, subject, a.client, had, source.Binding == iam.Binding{} || source.Binding == a.bound, a.ask)
-	c.Type, c.Subject, c.ID, c.SessionID = token.TypeAccess, source.Subject, iam.NewID().String(), source.SessionID
-	c.Epoch, c.AuthTime, c.ACR, c.AMR = source.Epoch, source.AuthTime, source.ACR, source.AMR
-	c.Sources = append([]token.Source{{ID: source.ID, ClientID: source.ClientID, ClientGeneration: source.ClientGeneration}}, source.Sources...)
+
+	sourceRights := access.Rights{
+		Scope:    source.Scope,
+		Audience: source.Audience,
+		Seconds:  source.ExpiresAt - c.IssuedAt,
+	}
+	canUseSource := source.Binding == iam.Binding{} || source.Binding == a.bound
+	rights, err := access.GrantExchange(m, subject, a.client, sourceRights, canUseSource, a.ask)
+	if err != nil {
+		return err
+	}
+
+	c.Type = token.TypeAccess
+	c.Subject = source.Subject
+	c.ID = iam.NewID().String()
+	c.SessionID = source.SessionID
+	c.Epoch = source.Epoch
+	c.AuthTime = source.AuthTime
+	c.ACR = source.ACR
+	c.AMR = source.AMR
+
+	// The token lists all tokens that it derives from, so that revoking one of them revokes it too.
+	parent := token.Source{ID: source.ID, ClientID: source.ClientID, ClientGeneration: source.ClientGeneration}
+	c.Sources = append([]token.Source{parent}, source.Sources...)
+
 	setRights(m, c, rights, subject, a.client)
 	s.View.DescribePerson(m.State, c, subject)
+
+	// An exchange never adds a role.
 	c.Roles = access.Filter(c.Roles, func(name string) bool { return slices.Contains(source.Roles, name) })
-	return err
+	return nil
 }
 
-// setRights writes the scope, the audience and the end of a token. subject is nil for a service.
+// setRights sets the scope, audience and expiry time of a token. subject is nil for a service token.
 func setRights(m access.Moment, c *token.Claims, rights access.Rights, subject *access.Subject, client *iam.Client) {
-	c.Scope, c.Audience = rights.Scope, rights.Audience
-	afterFeed := iam.IsForExpiredFeed(c.ClientID, c.Audience)
-	namesGroups := slices.Contains(c.Scope, iam.ScopeGroups) // in its introspection
-	c.ExpiresAt = access.Deadline(m.State, access.Issued{Subject: subject, Client: client, NamesGroups: namesGroups, AfterFeed: afterFeed, Expires: c.IssuedAt + rights.Seconds})
+	c.Scope = rights.Scope
+	c.Audience = rights.Audience
+
+	c.ExpiresAt = access.Deadline(m.State, access.Issued{
+		Subject:     subject,
+		Client:      client,
+		AfterFeed:   iam.IsForExpiredFeed(c.ClientID, c.Audience),
+		NamesGroups: slices.Contains(c.Scope, iam.ScopeGroups), // introspection then lists the groups
+		Expires:     c.IssuedAt + rights.Seconds,
+	})
+
 	if len(c.Audience) == 0 {
 		c.Audience = []string{c.Issuer}
 	}
 }
 
-// clockDifference is by how many seconds the clock of a service may be behind. Many verifiers allow for none, and would
-// refuse a token that was issued this moment.
-const clockDifference = 30
-
-// formatOf is how the tokens of a client are written: as it says, or as the cluster does.
+// formatOf returns the format of a client's access tokens. The client's own choice overrides the cluster's setting.
 func formatOf(client *iam.Client, settings iam.Settings) token.Format {
-	chosen, algorithm := settings.TokenFormat, ""
-	if client != nil {
-		chosen, algorithm = cmp.Or(client.TokenFormat, chosen), client.TokenAlgorithm
+	if client == nil {
+		return token.Format{Plain: settings.TokenFormat == iam.FormatJWT}
 	}
-	return token.Format{Algorithm: algorithm, Plain: chosen == iam.FormatJWT}
+
+	chosen := cmp.Or(client.TokenFormat, settings.TokenFormat)
+	return token.Format{Algorithm: client.TokenAlgorithm, Plain: chosen == iam.FormatJWT}
 }

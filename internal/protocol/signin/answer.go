@@ -15,50 +15,61 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Answer is what an application gets at its redirect URI.
+// Answer is the response that the browser delivers to an application's redirect URI.
 type Answer struct {
 	RedirectURI string
 	FormPost    bool
 	Fragment    bool
 	Signed      bool        // see Service.Sign
-	Client      string      // client_id
-	Parameters  [][2]string // names and values
+	Client      string      // the client_id
+	Parameters  [][2]string // pairs of name and value
 
-	saml *saml.Response // that Sign makes a parameter of; nil: the application uses OpenID Connect
+	saml *saml.Response // set if the application uses SAML; Sign turns it into a parameter
 }
 
-// Location is the address to which the browser is sent with the answer.
+// Location returns the redirect URI with the answer's parameters.
 func (a Answer) Location() string {
-	var b strings.Builder
-	page, screen, hasScreen := strings.Cut(a.RedirectURI, "#") // as the address after a logout may have
-	b.WriteString(page)
+	// A post-logout redirect URI may have its own fragment, which must stay at the end.
+	base, fragment, hasFragment := strings.Cut(a.RedirectURI, "#")
+
 	separator := "?"
 	switch {
 	case a.Fragment:
 		separator = "#"
-	case strings.Contains(page, "?"):
+	case strings.Contains(base, "?"):
 		separator = "&"
 	}
+
+	var b strings.Builder
+	b.WriteString(base)
 	for _, p := range a.Parameters {
 		b.WriteString(separator + p[0] + "=" + url.QueryEscape(p[1]))
 		separator = "&"
 	}
-	if hasScreen {
-		b.WriteString("#" + screen)
+	if hasFragment {
+		b.WriteString("#" + fragment)
 	}
 	return b.String()
 }
 
-// answer adds what every answer has: state as it came, and who answers (RFC 9207).
-func (s *Service) answer(r Request, parameters ...[2]string) *Answer {
+// newAnswer builds an OAuth response from the parameters, the request's state and the issuer (RFC 9207).
+func (s *Service) newAnswer(r Request, parameters ...[2]string) *Answer {
 	if r.State != "" {
 		parameters = append(parameters, [2]string{"state", r.State})
 	}
 	parameters = append(parameters, [2]string{"iss", s.Issuer()})
-	return &Answer{RedirectURI: r.RedirectURI, FormPost: r.FormPost, Fragment: r.Fragment, Signed: r.Signed, Client: r.Grant.Client, Parameters: parameters}
+
+	return &Answer{
+		RedirectURI: r.RedirectURI,
+		FormPost:    r.FormPost,
+		Fragment:    r.Fragment,
+		Signed:      r.Signed,
+		Client:      r.Grant.Client,
+		Parameters:  parameters,
+	}
 }
 
-// applicationCodes are the words that applications know for refusals which have other names here.
+// applicationCodes translates Keystone's error codes into the codes of an authorization response, where they differ.
 var applicationCodes = map[iam.Code]iam.Code{
 	iam.ValidationError: iam.InvalidRequest,
 	iam.InternalError:   "server_error",
@@ -66,104 +77,145 @@ var applicationCodes = map[iam.Code]iam.Code{
 	iam.AccountDisabled: accessDenied,
 }
 
-// Refused is the answer to a request that is refused. The request must have a RedirectURI.
+// Refused returns the error response for a request. The request must have a RedirectURI.
 func (s *Service) Refused(r Request, refusal *iam.Error) *Answer {
 	if r.SAML != nil {
 		return s.samlRefused(r, refusal)
 	}
+
 	code := refusal.Code
-	if word, other := applicationCodes[code]; other {
-		code = word
+	if translated, ok := applicationCodes[code]; ok {
+		code = translated
 	}
-	return s.answer(r, [2]string{"error", string(code)}, [2]string{"error_description", iam.OAuthDescription(refusal.Message)})
+
+	return s.newAnswer(r,
+		[2]string{"error", string(code)},
+		[2]string{"error_description", iam.OAuthDescription(refusal.Message)},
+	)
 }
 
-// Denied is the answer when the person does not allow what the application wants.
+// Denied returns the error response for a request to which the user has refused consent.
 func (s *Service) Denied(r Request) *Answer {
 	return s.Refused(r, iam.Errorf(accessDenied, "The user denied access."))
 }
 
-// WrongPerson is the answer when somebody else signed in than the application means.
+// WrongPerson returns the error response for a request that names one user, after another user has signed in.
 func (s *Service) WrongPerson(r Request) *Answer {
-	return s.Refused(r, iam.Errorf(loginRequired, "The application expects a different person than the one who signed in."))
+	refusal := iam.Errorf(loginRequired, "The application expects a different person than the one who signed in.")
+	return s.Refused(r, refusal)
 }
 
-// Progress is where a request stands.
+// Progress is the next step of a request, with the data for that step.
 type Progress struct {
 	Step    Step
 	Client  iam.Client
-	Scopes  []string   // that the person is asked for, with Consent
-	Answer  *Answer    // for the application, with Refuse and Done
-	Refusal *iam.Error // with Refuse
+	Scopes  []string   // for Consent: the scopes that the user is asked to allow
+	Answer  *Answer    // for Refuse and Done: the response to the application
+	Refusal *iam.Error // for Refuse: the reason
 	Request Request
 
-	User     iam.ID          // with Deny
-	Decision access.Decision // with Deny
+	User     iam.ID          // for Deny: the user who is not admitted
+	Decision access.Decision // for Deny: the reason
 }
 
-// Go finds out what comes next. When nothing is left to ask, the answer holds a code.
-func (s *Service) Go(ctx context.Context, r Request, b *iam.Browser) (Progress, error) {
-	client, err := s.clientFor(ctx, r)
+// Go determines the next step of a request. If the user has nothing left to do, it issues the authorization code or
+// the SAML assertion. browser is nil if nobody is signed in.
+func (s *Service) Go(ctx context.Context, r Request, browser *iam.Browser) (Progress, error) {
+	client, err := s.reloadClient(ctx, r)
 	if err != nil {
 		return Progress{}, err
 	}
 	p := Progress{Client: *client, Request: r}
-	if b, err = s.withinScoping(r, b); err != nil {
+
+	browser, err = s.withinScoping(r, browser)
+	if err != nil {
 		return s.refuse(p, err)
 	}
+
+	// Collect the facts about the signed-in user on which the next step depends.
 	var missing, methods []string
-	if b != nil {
-		if methods, err = s.methods(ctx, r, b); err != nil {
+	if browser != nil {
+		methods, err = s.listStepUpMethods(ctx, r, browser)
+		if err != nil {
 			return p, err
 		}
-		if r.Grant.Scope, err = s.OAuth.Grantable(client, b.UserID, r.Grant.Scope); err != nil {
+
+		r.Grant.Scope, err = s.OAuth.Grantable(client, browser.UserID, r.Grant.Scope)
+		if err != nil {
 			return s.refuse(p, err)
 		}
-		if p.Scopes = r.needs(r.Grant.Scope); client.ThirdParty {
-			if missing, err = s.missing(b.UserID, client.ID, p.Scopes); err != nil {
+
+		p.Scopes = r.needs(r.Grant.Scope)
+		if client.ThirdParty {
+			missing, err = s.findMissingConsent(browser.UserID, client.ID, p.Scopes)
+			if err != nil {
 				return p, err
 			}
 		}
 	}
-	if p.Step, err = r.Next(b, missing, methods, s.Now()); err == nil && p.Step == Done {
-		if err = s.Login.FollowDirectory(ctx, b.UserID); iam.CodeOf(err) == iam.InvalidGrant { // a new password has signed the browser out
-			b = nil
-			p.Step, err = r.Next(nil, nil, methods, s.Now())
-		}
-	}
-	if err == nil && b != nil {
-		p, err = s.applyAccessRules(ctx, p, *b)
-	}
+
+	p.Step, err = r.Next(browser, missing, methods, s.Now())
 	if err != nil {
 		return s.refuse(p, err)
 	}
+
+	// Ask the user's directory before issuing anything. A password change there signs the browser out.
+	if p.Step == Done {
+		err = s.Login.FollowDirectory(ctx, browser.UserID)
+		if iam.CodeOf(err) == iam.InvalidGrant {
+			browser = nil
+			p.Step, err = r.Next(nil, nil, methods, s.Now())
+		}
+		if err != nil {
+			return s.refuse(p, err)
+		}
+	}
+
+	if browser != nil {
+		p, err = s.applyAccessRules(ctx, p, *browser)
+		if err != nil {
+			return s.refuse(p, err)
+		}
+	}
+
 	if p.Step != Done {
 		return p, nil
 	}
+
 	if err := s.spend(r); err != nil {
 		return s.refuse(p, err)
 	}
-	r.Grant.ACR = iam.MeetACR(b.ACR, r.acrs())
-	if r.SAML != nil {
-		p.Answer, err = s.assert(ctx, r, client, *b)
-		return p, err
-	}
-	code, err := s.OAuth.IssueCode(*b, r.Grant)
-	if err != nil {
-		return p, err
-	}
-	p.Answer = s.answer(r, [2]string{"code", code})
-	return p, nil
+
+	p.Answer, err = s.issueAnswer(ctx, r, client, *browser)
+	return p, err
 }
 
-// methods are the second factors that the person can prove here, if the application asks for more than was proven.
-func (s *Service) methods(ctx context.Context, r Request, b *iam.Browser) ([]string, error) {
-	if len(r.acrs()) == 0 || iam.MeetACR(b.ACR, r.acrs()) != "" {
-		return nil, nil
+// issueAnswer returns the response to a successful sign-in, with an authorization code or a SAML assertion.
+func (s *Service) issueAnswer(ctx context.Context, r Request, client *iam.Client, b iam.Browser) (*Answer, error) {
+	r.Grant.ACR = iam.MeetACR(b.ACR, r.requestedACRs())
+
+	if r.SAML != nil {
+		return s.issueAssertion(ctx, r, client, b)
 	}
-	if err := s.State.CatchUp(ctx); err != nil { // one may have been set up on another node a moment ago
+
+	code, err := s.OAuth.IssueCode(b, r.Grant)
+	if err != nil {
 		return nil, err
 	}
+	return s.newAnswer(r, [2]string{"code", code}), nil
+}
+
+// listStepUpMethods returns the user's usable second factors, or nil if the login is already strong enough.
+func (s *Service) listStepUpMethods(ctx context.Context, r Request, b *iam.Browser) ([]string, error) {
+	if r.isSatisfiedBy(b.ACR) {
+		return nil, nil
+	}
+
+	// The user may have set up a second factor on another node a moment ago.
+	if err := s.State.CatchUp(ctx); err != nil {
+		return nil, err
+	}
+
 	methods, err := s.Login.Methods(b.UserID)
 	if s.View.Settings().PasskeyDomain() == "" {
 		methods = slices.DeleteFunc(methods, func(m string) bool { return m == login.MethodPasskey })
@@ -171,30 +223,48 @@ func (s *Service) methods(ctx context.Context, r Request, b *iam.Browser) ([]str
 	return methods, err
 }
 
-// refuse tells the application of a refusal. Other errors are this node's own.
+// refuse turns a refusal into an error response for the application. It returns other errors unchanged.
 func (s *Service) refuse(p Progress, err error) (Progress, error) {
 	refusal, ok := AsRefusal(err)
-	if !ok || p.Request.Device != nil { // the person sees it, and the device gives up after a while
+	if !ok {
 		return p, err
 	}
-	p.Step, p.Answer, p.Refusal = Refuse, s.Refused(p.Request, refusal), refusal
+
+	// A device has no redirect URI. The user sees the error, and the device's code expires.
+	if p.Request.Device != nil {
+		return p, err
+	}
+
+	p.Step = Refuse
+	p.Answer = s.Refused(p.Request, refusal)
+	p.Refusal = refusal
 	return p, nil
 }
 
-// missing are the scopes that the person has not allowed the client yet; all of them if nothing was allowed ever.
-func (s *Service) missing(user, client iam.ID, needed []string) ([]string, error) {
-	given, ever, err := state.Get(s.State, func(r *store.Reader) (iam.Consent, bool) { return r.Consent(user, client) })
-	if err != nil || !ever || given.ExpiresAt <= s.Now() {
+// findMissingConsent returns the needed scopes that the user has not yet allowed the client.
+func (s *Service) findMissingConsent(user, client iam.ID, needed []string) ([]string, error) {
+	consent, found, err := state.Get(s.State, func(r *store.Reader) (iam.Consent, bool) {
+		return r.Consent(user, client)
+	})
+
+	hasConsent := err == nil && found && consent.ExpiresAt > s.Now()
+	if !hasConsent {
+		// Adding openid ensures that the user is asked even if the client needs no scope.
 		return append([]string{iam.ScopeOpenID}, needed...), err
 	}
-	return slices.DeleteFunc(slices.Clone(needed), func(scope string) bool { return slices.Contains(given.Scopes, scope) }), nil
+
+	isAllowed := func(scope string) bool { return slices.Contains(consent.Scopes, scope) }
+	return slices.DeleteFunc(slices.Clone(needed), isAllowed), nil
 }
 
-// Allow records that the person lets the application have what it asks for.
+// Allow records the user's consent to p.Scopes, and returns the request with which to continue.
 func (s *Service) Allow(ctx context.Context, o fsm.Origin, p Progress, user iam.ID) (Request, error) {
-	o.Actor, o.RequestID = user.String(), iam.ID{}
+	o.Actor = user.String()
+	o.RequestID = iam.ID{}
+
 	r := p.Request
 	r.Ask = false
+
 	_, err := s.State.Propose(ctx, o, &fsm.PutConsent{User: user, Client: p.Client.ID, Scopes: p.Scopes})
 	return r, err
 }

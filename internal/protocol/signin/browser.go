@@ -12,144 +12,212 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Browser returns the browser session that a cookie belongs to, and nil where nobody is signed in, or not as strongly as the account
-// needs by now. The row may have been written on another node a moment ago.
+// Browser returns the browser session that a cookie belongs to. It returns nil if nobody is signed in, or if the
+// account now requires a stronger login.
 func (s *Service) Browser(ctx context.Context, cookie string) (*iam.Browser, error) {
-	c, ok := secret.ParseBrowserCookie(cookie)
+	parsed, ok := secret.ParseBrowserCookie(cookie)
 	if !ok {
 		return nil, nil
 	}
-	b, err := s.browser(c, access.InBrowser)
-	if b == nil && err == nil {
-		if err = s.State.CatchUp(ctx); err == nil {
-			b, err = s.browser(c, access.InBrowser)
-		}
+
+	b, err := s.findBrowser(parsed, access.InBrowser)
+	if b != nil || err != nil {
+		return b, err
 	}
-	return b, err
+
+	// The user may have signed in on another node a moment ago.
+	if err := s.State.CatchUp(ctx); err != nil {
+		return nil, err
+	}
+	return s.findBrowser(parsed, access.InBrowser)
 }
 
-func (s *Service) browser(c secret.BrowserCookie, entry func(*store.Reader, iam.Browser) access.Entry) (*iam.Browser, error) {
-	b, known, err := state.Get(s.State, func(r *store.Reader) (iam.Browser, bool) {
-		b, ok := r.Browser(c.ID)
-		return b, ok && access.Admit(access.Moment{State: r, Now: s.Now(), Version: access.Latest}, entry(r, b)) == access.Admitted
+// findBrowser looks up a cookie's session in this node's data. It returns nil unless the cookie is valid and the
+// access rules admit the entry that entryOf builds for the session.
+func (s *Service) findBrowser(
+	cookie secret.BrowserCookie, entryOf func(*store.Reader, iam.Browser) access.Entry,
+) (*iam.Browser, error) {
+	b, admitted, err := state.Get(s.State, func(r *store.Reader) (iam.Browser, bool) {
+		b, ok := r.Browser(cookie.ID)
+		if !ok {
+			return b, false
+		}
+
+		now := access.Moment{State: r, Now: s.Now(), Version: access.Latest}
+		return b, access.Admit(now, entryOf(r, b)) == access.Admitted
 	})
-	if err != nil || !known || b.ExpiresAt <= s.Now() || !secret.DigestOf(c.Secret).Equal(b.Secret) {
+	if err != nil || !admitted {
 		return nil, err
+	}
+
+	expired := b.ExpiresAt <= s.Now()
+	if expired || !secret.DigestOf(cookie.Secret).Equal(b.Secret) {
+		return nil, nil
 	}
 	return &b, nil
 }
 
-// Credentials are what somebody enters to sign in.
+// Credentials holds the sign-in form and the cookies that came with it.
 type Credentials struct {
-	Username, Password string
-	Remember           bool // stay signed in after the browser was closed
-	Shared             bool // other people use this browser too
-	// Visit is what only this browser knows. A login that needs a second factor goes on in it alone.
+	Username string
+	Password string
+	Remember bool // stay signed in after the browser is closed
+	Shared   bool // other people use this browser too
+
+	// Visit is a secret of this browser. It ensures that the second factor is entered in the same browser.
 	Visit string
 	// Device is the cookie of a known device, if the browser has one.
 	Device string
 }
 
-// LogIn signs a person in and returns the browser session with the value of its cookie. was is the session that the browser
-// has: it goes on if it is the same person's, with the new proof, and ends if it is not. The error is a *login.SecondFactorNeeded if a
-// second factor is missing.
-func (s *Service) LogIn(ctx context.Context, o fsm.Origin, peer *login.Peer, c Credentials, was *iam.Browser) (b *iam.Browser, cookie string, err error) {
+// LogIn signs a user in with a password, and returns the browser session and the value of its cookie. If a second
+// factor is missing, the error is a *login.SecondFactorNeeded.
+//
+// current is the browser's existing session, or nil. It is renewed if it belongs to the same user, and ended otherwise.
+func (s *Service) LogIn(
+	ctx context.Context, o fsm.Origin, peer *login.Peer, c Credentials, current *iam.Browser,
+) (b *iam.Browser, cookie string, err error) {
+	open := func(ctx context.Context, user iam.ID, proofs []fsm.Proof) (err error) {
+		how := stay{remember: c.Remember, shared: c.Shared}
+		withDevice := s.known(user, c, current, proofs[0])
+		b, cookie, err = s.startBrowser(ctx, o, user, how, current, withDevice...)
+		return err
+	}
+
 	_, err = s.Login.Authenticate(ctx, login.Attempt{
-		Name: c.Username, Password: c.Password, Visit: c.Visit, Origin: o, Peer: peer, OnPage: true,
-		Open: func(ctx context.Context, user iam.ID, proofs []fsm.Proof) (err error) {
-			b, cookie, err = s.start(ctx, o, user, stay{c.Remember, c.Shared}, was, s.known(user, c, was, proofs[0])...)
-			return err
-		},
+		Name:     c.Username,
+		Password: c.Password,
+		Visit:    c.Visit,
+		Origin:   o,
+		Peer:     peer,
+		OnPage:   true,
+		Open:     open,
 	})
 	return b, cookie, err
 }
 
-// PasskeyAnswer is what a browser sends when somebody has used a passkey.
+// PasskeyAnswer is a browser's response to a passkey challenge.
 type PasskeyAnswer struct {
-	JSON     string // the AuthenticationResponseJSON
-	Visit    string // what the challenge was bound to
-	Remember bool   // stay signed in after the browser was closed
-	Shared   bool   // as in Credentials
+	JSON     string // WebAuthn's AuthenticationResponseJSON
+	Visit    string // the browser's secret, to which the challenge was bound
+	Remember bool   // stay signed in after the browser is closed
+	Shared   bool   // other people use this browser too
 }
 
-// LogInByPasskey is LogIn for somebody who uses a passkey in place of name and password. proven may refuse after the passkey
-// was found right.
-func (s *Service) LogInByPasskey(ctx context.Context, o fsm.Origin, a PasskeyAnswer, was *iam.Browser, proven func(iam.ID) error) (*iam.Browser, string, error) {
-	id, proof, err := s.Login.Passkeys.Prove(ctx, iam.ID{}, []byte(a.JSON), a.Visit)
-	if err == nil {
-		o.Diagnosis.About(id)
-		err = s.Login.MayLogIn(ctx, o, id)
-	}
-	if err == nil {
-		err = proven(id)
-	}
-	var b *iam.Browser
-	cookie := ""
-	if err == nil {
-		b, cookie, err = s.start(ctx, o, id, stay{a.Remember, a.Shared}, was, proof)
-	}
-	if iam.CodeOf(err) == iam.InvalidGrant {
-		s.Login.PasskeyRefused(o, id, err)
-	}
-	return b, cookie, err
-}
+// LogInByPasskey is like LogIn, with a passkey instead of a name and password. It calls proven once the passkey is
+// verified. An error from proven stops the sign-in.
+func (s *Service) LogInByPasskey(
+	ctx context.Context, o fsm.Origin, a PasskeyAnswer, current *iam.Browser, proven func(iam.ID) error,
+) (b *iam.Browser, cookie string, err error) {
+	var user iam.ID
+	defer func() {
+		if iam.CodeOf(err) == iam.InvalidGrant {
+			s.Login.PasskeyRefused(o, user, err)
+		}
+	}()
 
-// stay says how long a new browser session is to last. A shared computer wins over the wish to be remembered.
-type stay struct{ remember, shared bool }
-
-// start opens a browser session for somebody who has proven who they are, or goes on with the one that there is.
-// A private session never becomes a shared one, because its applications may have offline access: it is replaced.
-func (s *Service) start(ctx context.Context, o fsm.Origin, user iam.ID, how stay, was *iam.Browser, proofs ...fsm.Proof) (*iam.Browser, string, error) {
-	o.Diagnosis.About(user)
-	if err := s.Login.FollowDirectory(ctx, user); err != nil { // the first factor may be minutes old
+	user, proof, err := s.Login.Passkeys.Prove(ctx, iam.ID{}, []byte(a.JSON), a.Visit)
+	if err != nil {
 		return nil, "", err
 	}
-	o.Actor, o.RequestID = user.String(), iam.ID{}
+	o.Diagnosis.About(user)
+
+	if err := s.Login.MayLogIn(ctx, o, user); err != nil {
+		return nil, "", err
+	}
+	if err := proven(user); err != nil {
+		return nil, "", err
+	}
+
+	how := stay{remember: a.Remember, shared: a.Shared}
+	return s.startBrowser(ctx, o, user, how, current, proof)
+}
+
+// stay holds the user's choices that decide how long a new browser session lasts. shared overrides remember.
+type stay struct{ remember, shared bool }
+
+// startBrowser opens a browser session for an authenticated user, or renews the current one. In both cases, it
+// returns a cookie with a new secret.
+func (s *Service) startBrowser(
+	ctx context.Context, o fsm.Origin, user iam.ID, how stay, current *iam.Browser, proofs ...fsm.Proof,
+) (*iam.Browser, string, error) {
+	o.Diagnosis.About(user)
+
+	// The first factor may be minutes old, and the directory may have disabled the user since then.
+	if err := s.Login.FollowDirectory(ctx, user); err != nil {
+		return nil, "", err
+	}
+
+	o.Actor = user.String()
+	o.RequestID = iam.ID{}
+
 	cookie := secret.BrowserCookie{ID: iam.NewID(), Secret: secret.NewBrowserSecret()}
 	digest := secret.DigestOf(cookie.Secret)
 	client := state.SinceVersion(s.State, 4, o.Diagnosis.Application())
+
+	// A private session is replaced instead of becoming shared, because its applications may have offline access.
+	sameUser := current != nil && current.UserID == user
+	canRenew := sameUser && (current.Shared || !how.shared)
+
 	var cmd fsm.Command
-	if was != nil && was.UserID == user && (was.Shared || !how.shared) {
-		cookie.ID = was.ID
-		cmd = &fsm.ProveBrowser{ID: was.ID, Secret: was.Secret, Next: digest[:], Proofs: proofs, Client: client}
+	if canRenew {
+		cookie.ID = current.ID
+		cmd = &fsm.ProveBrowser{ID: current.ID, Secret: current.Secret, Next: digest[:], Proofs: proofs, Client: client}
 	} else {
-		times := s.View.Settings().SignIn
-		idle, longest := times.Of(how.remember)
-		if how.shared {
-			idle, longest = times.OfShared()
-		}
-		start := &fsm.StartBrowser{Proofs: proofs, Client: client, Browser: iam.Browser{
-			ID: cookie.ID, UserID: user, Secret: digest[:], Remembered: how.remember && times.MayRemember() && !how.shared,
-			IdleSeconds: int64(idle.Seconds()), EndsAt: s.Now().Add(longest), Shared: how.shared,
-		}}
-		if was != nil {
-			start.Replaces = was.ID
+		start := &fsm.StartBrowser{Browser: s.newBrowser(cookie.ID, user, digest, how), Proofs: proofs, Client: client}
+		if current != nil {
+			start.Replaces = current.ID
 		}
 		cmd = start
 	}
-	res, err := s.State.Propose(ctx, o, cmd)
+
+	result, err := s.State.Propose(ctx, o, cmd)
 	if err != nil {
 		return nil, "", err
 	}
 	o.Diagnosis.Succeed()
+
 	var b iam.Browser
-	err = res.Decode(&b)
+	err = result.Decode(&b)
 	return &b, cookie.Text(), err
 }
 
-// SignOut ends a browser session and the sessions of its applications. It tells whether there was one, and returns the log index,
-// when that is so on every node.
-func (s *Service) SignOut(ctx context.Context, o fsm.Origin, user, browser iam.ID) (ended bool, index uint64, err error) {
-	res, err := s.State.Propose(ctx, by(o, user), &fsm.EndBrowsers{User: user, Browser: browser})
-	number := 0
-	if err == nil {
-		err = res.Decode(&number)
+// newBrowser builds a browser session, with the time limits that apply to the user's choices.
+func (s *Service) newBrowser(id, user iam.ID, digest secret.Digest, how stay) iam.Browser {
+	limits := s.View.Settings().SignIn
+	idle, longest := limits.Of(how.remember)
+	if how.shared {
+		idle, longest = limits.OfShared()
 	}
-	return number > 0, res.Index, err
+
+	return iam.Browser{
+		ID:          id,
+		UserID:      user,
+		Secret:      digest[:],
+		Remembered:  how.remember && limits.MayRemember() && !how.shared,
+		IdleSeconds: int64(idle.Seconds()),
+		EndsAt:      s.Now().Add(longest),
+		Shared:      how.shared,
+	}
 }
 
-// AwaitSignOut returns when every node knows which browser sessions have ended. It is for a browser whose session is gone: the
-// request that ended it may still be waiting for other nodes, and its answer may have been lost.
+// SignOut ends a browser session and the sessions of its applications, and waits until this is in force on all nodes.
+// It returns whether the session existed, and the log index of the change.
+func (s *Service) SignOut(
+	ctx context.Context, o fsm.Origin, user, browser iam.ID,
+) (ended bool, index uint64, err error) {
+	result, err := s.State.Propose(ctx, by(o, user), &fsm.EndBrowsers{User: user, Browser: browser})
+	if err != nil {
+		return false, result.Index, err
+	}
+
+	var count int
+	err = result.Decode(&count)
+	return count > 0, result.Index, err
+}
+
+// AwaitSignOut waits until all nodes know of the sign-outs that this node knows of. Call it when a browser signs out
+// of a session that is already gone: the request that ended the session may still be waiting for the other nodes.
 func (s *Service) AwaitSignOut(ctx context.Context) (uint64, error) {
 	receipt, err := s.OAuth.AwaitRevocation(ctx)
 	if err != nil {
@@ -158,8 +226,8 @@ func (s *Service) AwaitSignOut(ctx context.Context) (uint64, error) {
 	return receipt.Index, nil
 }
 
-// SignOutEverywhere ends everything that somebody is signed in to: browsers, applications and devices.
+// SignOutEverywhere ends all sessions of a user: in browsers, in applications and on devices.
 func (s *Service) SignOutEverywhere(ctx context.Context, o fsm.Origin, user iam.ID) (uint64, error) {
-	res, err := s.State.Propose(ctx, by(o, user), &fsm.EndSessions{User: user})
-	return res.Index, err
+	result, err := s.State.Propose(ctx, by(o, user), &fsm.EndSessions{User: user})
+	return result.Index, err
 }

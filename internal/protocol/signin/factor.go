@@ -70,7 +70,7 @@ func (s *Service) Finish(ctx context.Context, o fsm.Origin, peer *login.Peer, h 
 		Resumed: &login.Resumed{User: h.User, First: h.first}, Code: step.Code, Origin: o, Peer: peer,
 		Open: func(ctx context.Context, user iam.ID, proofs []fsm.Proof) (err error) {
 			shared := step.Shared && h.first != nil // a second factor alone can't open another session
-			b, cookie, err = s.start(ctx, o, user, stay{step.Remember, shared}, was, proofs...)
+			b, cookie, err = s.startBrowser(ctx, o, user, stay{step.Remember, shared}, was, proofs...)
 			return err
 		},
 	}
@@ -108,5 +108,5 @@ func (s *Service) addFirst(ctx context.Context, n accounts.Newcomer, step Second
 
 // ProveNewFactor adds a factor that somebody has just set up to the sign-in of their browser, and returns the browser's new cookie.
 func (s *Service) ProveNewFactor(ctx context.Context, o fsm.Origin, b *iam.Browser, proof fsm.Proof) (*iam.Browser, string, error) {
-	return s.start(ctx, o, b.UserID, stay{b.Remembered, b.Shared}, b, proof)
+	return s.startBrowser(ctx, o, b.UserID, stay{b.Remembered, b.Shared}, b, proof)
 }

@@ -12,5 +12,5 @@ func (s *Service) LogInByNewPasskey(ctx context.Context, o fsm.Origin, user iam.
 	if err := s.Login.MayLogIn(ctx, o, user); err != nil {
 		return nil, "", err
 	}
-	return s.start(ctx, o, user, stay{shared: shared}, nil, proof)
+	return s.startBrowser(ctx, o, user, stay{shared: shared}, nil, proof)
 }

@@ -159,7 +159,7 @@ func (s *Service) LogInByProvider(ctx context.Context, o fsm.Origin, user iam.ID
 	if i.SAML != (iam.SAMLLogin{}) {
 		proof.SAML = &i.SAML
 	}
-	b, cookie, err := s.start(ctx, o, user, stay{shared: shared}, was, proof)
+	b, cookie, err := s.startBrowser(ctx, o, user, stay{shared: shared}, was, proof)
 	if err = s.Login.AskSecondFactor(err, user, proof, login.Place{Visit: visit}); iam.CodeOf(err) == iam.InvalidGrant && err != nil {
 		s.Login.IdentityRefused(o, user, err)
 	}

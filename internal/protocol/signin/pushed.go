@@ -39,7 +39,7 @@ func (s *Service) Push(ctx context.Context, client *iam.Client, key string, p ur
 		}
 		p.Set(paramThumbprint, key)
 	}
-	r, err := s.check(ctx, p, true)
+	r, err := s.parseRequest(ctx, p, true)
 	if refusal, ok := AsRefusal(err); ok {
 		return "", pushRefusal(refusal)
 	}
@@ -65,7 +65,7 @@ func (s *Service) beginPushed(ctx context.Context, sealed, clientID string) (r R
 	if !ok || store.Decode(plain, &r) != nil {
 		return Request{}, invalid("The request_uri is not valid for this client_id.")
 	}
-	if _, err := s.clientAt(ctx, clientID, r.RedirectURI); err != nil { // the client may have changed since
+	if _, err := s.clientWithRedirect(ctx, clientID, r.RedirectURI); err != nil { // the client may have changed since
 		return Request{}, err
 	}
 	if s.Now().Sub(r.Pushed.At) > PushedLifetime {

@@ -17,8 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// The errors that only applications get, in the answer to an authorization request (RFC 6749 §4.1.2.1, OpenID Connect Core
-// §3.1.2.6).
+// Error codes that appear only in authorization responses (RFC 6749 §4.1.2.1, OpenID Connect Core §3.1.2.6).
 const (
 	accessDenied                    = iam.AccessDenied
 	loginRequired          iam.Code = "login_required"
@@ -30,143 +29,191 @@ const (
 	unmetRequirements      iam.Code = "unmet_authentication_requirements"
 )
 
-// Request is an authorization request that was found to be in order (OpenID Connect Core §3.1.2.1), and how far the person has
-// come with it.
+// Request is a validated authorization request (OpenID Connect Core §3.1.2.1), with the user's progress through it.
 type Request struct {
 	Grant       oauth.Grant `cbor:"1,keyasint"`
 	RedirectURI string      `cbor:"2,keyasint"`
 	State       string      `cbor:"3,keyasint,omitempty"`
-	FormPost    bool        `cbor:"4,keyasint,omitempty"`  // the answer is sent by a form
-	Fragment    bool        `cbor:"21,keyasint,omitempty"` // the answer is in the fragment, where only scripts of the page see it
-	Signed      bool        `cbor:"18,keyasint,omitempty"` // the answer is a signed JWT
+	FormPost    bool        `cbor:"4,keyasint,omitempty"`  // send the response with a form
+	Fragment    bool        `cbor:"21,keyasint,omitempty"` // send the response in the URL's fragment
+	Signed      bool        `cbor:"18,keyasint,omitempty"` // send the response as a signed JWT
 	Began       iam.Time    `cbor:"5,keyasint"`
 
-	// What the application asks of the login.
-	Silent    bool     `cbor:"6,keyasint,omitempty"` // no page may be shown
-	Fresh     bool     `cbor:"7,keyasint,omitempty"` // even who is signed in proves it again
-	Select    bool     `cbor:"8,keyasint,omitempty"` // and chooses the account
-	Ask       bool     `cbor:"9,keyasint,omitempty"` // and consents again
-	MaxAge    *int64   `cbor:"10,keyasint,omitempty"`
-	Subject   iam.ID   `cbor:"11,keyasint,omitzero"`  // who is meant; zero: anybody
-	Essential []string `cbor:"12,keyasint,omitempty"` // one of these acr must be met
+	// The application's requirements for the login.
+	Silent    bool     `cbor:"6,keyasint,omitempty"`  // prompt=none: show no page
+	Fresh     bool     `cbor:"7,keyasint,omitempty"`  // prompt=login: a signed-in user must sign in again
+	Select    bool     `cbor:"8,keyasint,omitempty"`  // prompt=select_account: show the account chooser
+	Ask       bool     `cbor:"9,keyasint,omitempty"`  // prompt=consent: ask for consent again
+	MaxAge    *int64   `cbor:"10,keyasint,omitempty"` // max_age, in seconds
+	Subject   iam.ID   `cbor:"11,keyasint,omitzero"`  // the user who must sign in, or zero for any user
+	Essential []string `cbor:"12,keyasint,omitempty"` // acr values, of which the login must meet one
 	Name      string   `cbor:"13,keyasint,omitempty"` // login_hint
 	Locales   string   `cbor:"14,keyasint,omitempty"` // ui_locales
-	Wanted    []string `cbor:"15,keyasint,omitempty"` // acr_values, which are met if the person can
-	Proved    bool     `cbor:"20,keyasint,omitempty"` // the person was asked for a second factor, and is not asked for a better one
+	Wanted    []string `cbor:"15,keyasint,omitempty"` // acr_values: preferred, but not required
+	Proved    bool     `cbor:"20,keyasint,omitempty"` // the user was already asked for a second factor
 
 	Pushed pushed  `cbor:"16,keyasint,omitzero"`
-	Device *Device `cbor:"17,keyasint,omitempty"` // that waits for the answer; nil: an application does, at RedirectURI
+	Device *Device `cbor:"17,keyasint,omitempty"` // set in the device flow, which has no RedirectURI
 
-	SAML *SAMLRequest `cbor:"180,keyasint,omitempty"` // nil: the application uses OpenID Connect
+	SAML *SAMLRequest `cbor:"180,keyasint,omitempty"` // set if the application uses SAML
 }
 
-// Lifetime is how long a person may take from the request to the answer. After that the request begins again: see Restart.
+// Lifetime is the time that a user has to complete a sign-in. After that, the request starts over; see Restart.
 const Lifetime = 30 * time.Minute
 
-// maxRequest bounds a request that travels in the address of a page: common servers take 8 KiB in a line.
+// maxRequest limits the length of a request in a page's URL. Common servers accept request lines of up to 8 KiB.
 const maxRequest = 6 << 10
 
-// Begin checks an authorization request. If it is refused and the request has a RedirectURI, the application is told; else
-// only the person is, because the address may be somebody else's.
+// isTooLong reports whether the request would exceed maxRequest in base64.
+func (r Request) isTooLong() bool {
+	return len(store.Encode(r)) > maxRequest*3/4
+}
+
+// Begin parses and validates an authorization request.
+//
+// After an error, the returned request has a RedirectURI only if that URI is registered for the client. Send the error
+// there if it has one. Otherwise show the error to the user, because the URI may be an attacker's.
 func (s *Service) Begin(ctx context.Context, p url.Values) (Request, error) {
 	if uri, pushed := strings.CutPrefix(p.Get("request_uri"), pushedPrefix); pushed {
 		return s.beginPushed(ctx, uri, p.Get("client_id"))
 	}
-	r, err := s.check(ctx, p, false)
+
+	r, err := s.parseRequest(ctx, p, false)
 	if err != nil {
 		return r, err
 	}
-	if client, known := s.View.Client(r.Grant.Client); known && client.Pushed {
-		return r, invalid("This client must push its authorization requests: send them to the pushed_authorization_request_endpoint first (RFC 9126).")
+
+	client, known := s.View.Client(r.Grant.Client)
+	if known && client.Pushed {
+		return r, invalid("This client must push its authorization requests: " +
+			"send them to the pushed_authorization_request_endpoint first (RFC 9126).")
 	}
 	return r, nil
 }
 
-// check reads the parameters of an authorization request. The errors are those of Begin.
-func (s *Service) check(ctx context.Context, p url.Values, isPushed bool) (Request, error) {
+// parseRequest builds a Request from the parameters of an authorization request. It reports errors like Begin.
+func (s *Service) parseRequest(ctx context.Context, p url.Values, isPushed bool) (Request, error) {
 	r := Request{Began: s.Now()}
+
 	p, err := s.openObject(ctx, p)
 	if err != nil {
 		return r, err
 	}
+
 	if len(p["redirect_uri"]) > 1 || len(p["client_id"]) > 1 {
 		return r, invalid("The request has the parameter redirect_uri or client_id twice.")
 	}
+
 	uri := p.Get("redirect_uri")
 	if uri == "" && !isPushed {
-		if uri, err = s.impliedRedirect(ctx, p); err != nil {
+		uri, err = s.impliedRedirect(ctx, p)
+		if err != nil {
 			return r, err
 		}
 		r.Grant.ImpliedRedirect = true
 	}
-	client, err := s.clientAt(ctx, p.Get("client_id"), uri)
+
+	client, err := s.clientWithRedirect(ctx, p.Get("client_id"), uri)
 	if err != nil {
 		return r, err
 	}
-	digest := sha256.Sum256([]byte(uri))
-	r.RedirectURI, r.State, r.Grant.Client, r.Grant.RedirectURI = uri, p.Get("state"), client.ClientID, digest[:]
-	mode := p.Get("response_mode")
-	r.FormPost, r.Fragment = strings.HasPrefix(mode, "form_post"), strings.HasPrefix(mode, "fragment")
-	r.Signed = mode == "jwt" || strings.HasSuffix(mode, ".jwt")
+
+	// The redirect URI is verified, so all further errors go to the application.
+	r.setDestination(client, uri, p)
+
 	for name, values := range p {
-		if len(values) > 1 && name != "resource" { // which may repeat (RFC 8707 §2)
+		if len(values) > 1 && name != "resource" { // only resource may be repeated (RFC 8707 §2)
 			return r, invalid("The request contains the same parameter twice.")
 		}
 	}
-	for _, check := range []func(*iam.Client, url.Values) error{r.readResponse, r.readPKCE, r.readPrompt, r.readScope} {
-		if err := check(client, p); err != nil {
-			return r, err
-		}
+
+	if err := checkFlow(client, p); err != nil {
+		return r, err
+	}
+	if err := r.readPKCE(client, p); err != nil {
+		return r, err
+	}
+	if err := r.readPrompt(client, p); err != nil {
+		return r, err
+	}
+	if err := r.readScope(client, p); err != nil {
+		return r, err
 	}
 	if err := s.readHint(&r, p.Get("id_token_hint")); err != nil {
 		return r, err
 	}
-	if want := p["resource"]; len(want) > 0 {
-		if r.Grant.Audience, err = access.GrantAudience(s.View.Settings(), client, want); err != nil {
+
+	if resources := p["resource"]; len(resources) > 0 {
+		r.Grant.Audience, err = access.GrantAudience(s.View.Settings(), client, resources)
+		if err != nil {
 			return r, err
 		}
 	}
-	if len(store.Encode(r)) > maxRequest*3/4 {
-		return r, invalid("The request is too long: state, nonce, claims and the other parameters must not exceed 4 KiB in total.")
+
+	if r.isTooLong() {
+		return r, invalid("The request is too long: " +
+			"state, nonce, claims and the other parameters must not exceed 4 KiB in total.")
 	}
 	return r, nil
 }
 
-// impliedRedirect is the redirect URI of a request that names none: the client's only one (RFC 6749 §3.1.2.3). The parameter
-// is required with OpenID Connect (Core §3.1.2.1), and of clients that registered themselves.
+// setDestination records where and how to send the response.
+func (r *Request) setDestination(client *iam.Client, uri string, p url.Values) {
+	digest := sha256.Sum256([]byte(uri))
+	r.RedirectURI = uri
+	r.State = p.Get("state")
+	r.Grant.Client = client.ClientID
+	r.Grant.RedirectURI = digest[:]
+
+	mode := p.Get("response_mode")
+	r.FormPost = strings.HasPrefix(mode, "form_post")
+	r.Fragment = strings.HasPrefix(mode, "fragment")
+	r.Signed = mode == "jwt" || strings.HasSuffix(mode, ".jwt")
+}
+
+// impliedRedirect returns the client's only redirect URI, for a request that omits the parameter (RFC 6749 §3.1.2.3).
+// OpenID Connect requests (Core §3.1.2.1) and self-registered clients may not omit it.
 func (s *Service) impliedRedirect(ctx context.Context, p url.Values) (string, error) {
 	client, err := s.Client(ctx, p.Get("client_id"))
 	if err != nil {
 		return "", err
 	}
+
 	scopes, err := iam.ParseScopes(p.Get("scope"))
-	own := iam.OwnAddresses(client.RedirectURIs)
-	if err != nil || slices.Contains(scopes, iam.ScopeOpenID) || len(own) != 1 || client.Registrant != "" || client.SAML != nil ||
-		iam.IsWildcardURI(own[0]) {
+	uris := iam.OwnAddresses(client.RedirectURIs)
+
+	isPlainOAuth := err == nil && !slices.Contains(scopes, iam.ScopeOpenID) && client.SAML == nil
+	hasOneExactURI := len(uris) == 1 && !iam.IsWildcardURI(uris[0])
+	selfRegistered := client.Registrant != ""
+	if !isPlainOAuth || !hasOneExactURI || selfRegistered {
 		return "", invalid("The parameter redirect_uri is missing.")
 	}
-	return own[0], nil
+	return uris[0], nil
 }
 
 func invalid(text string) *iam.Error { return iam.Errorf(iam.InvalidRequest, "%s", text) }
 
-// Meet gets to know an application that introduces itself by a document: see oauth.Service.ReadDocument.
+// Meet registers or updates a client whose client_id is the URL of a metadata document. It does nothing for other
+// clients; see oauth.Service.ReadDocument.
 func (s *Service) Meet(ctx context.Context, origin fsm.Origin, clientID string) error {
 	return s.OAuth.ReadDocument(ctx, origin, clientID)
 }
 
-// Client finds the application. It may have been made on another node a moment ago.
+// Client returns the active client with this client_id.
 func (s *Service) Client(ctx context.Context, id string) (*iam.Client, error) {
 	if id == "" {
 		return nil, invalid("The parameter client_id is missing.")
 	}
+
 	client, known := s.View.Client(id)
 	if !known {
+		// The client may have been created on another node a moment ago.
 		if err := s.State.CatchUp(ctx); err != nil {
 			return nil, err
 		}
 		client, known = s.View.Client(id)
 	}
+
 	switch {
 	case !known:
 		return nil, invalid("There is no client with this client_id.").Because(iam.CauseUnknownClient)
@@ -176,55 +223,78 @@ func (s *Service) Client(ctx context.Context, id string) (*iam.Client, error) {
 	return client, nil
 }
 
-// Introduced tells whether the application introduced itself, so that no administrator vouches for its redirect URIs.
+// Introduced reports whether the client registered itself. If so, no administrator has approved its redirect URIs.
 func (s *Service) Introduced(clientID string) bool {
 	client, known := s.View.Client(clientID)
 	return known && client.Registrant != ""
 }
 
-// clientAt finds the application, which must have that redirect URI. It may have got it on another node a moment ago.
-func (s *Service) clientAt(ctx context.Context, id, uri string) (*iam.Client, error) {
+// clientWithRedirect is like Client, but also checks that uri is one of the client's redirect URIs.
+func (s *Service) clientWithRedirect(ctx context.Context, id, uri string) (*iam.Client, error) {
 	client, err := s.Client(ctx, id)
-	switch {
-	case err != nil || client.AllowsRedirect(uri):
-		return client, err
-	case uri == "":
+	if err != nil {
+		return nil, err
+	}
+	if client.AllowsRedirect(uri) {
+		return client, nil
+	}
+
+	if uri == "" {
 		return nil, invalid("The parameter redirect_uri is missing.")
 	}
+
+	// The URI may have been registered on another node a moment ago.
 	if err := s.State.CatchUp(ctx); err != nil {
 		return nil, err
 	}
+
 	client, err = s.Client(ctx, id)
-	switch {
-	case err != nil || client.AllowsRedirect(uri):
-	case client.SAML != nil:
-		err = invalid("The AssertionConsumerServiceURL is not registered for this application. It must match a registered URL exactly.").
-			Because(iam.CauseWrongRedirectURI).WithSent("AssertionConsumerServiceURL", uri)
-	case client.WildcardRedirects:
-		err = invalid("The redirect_uri is not registered for this client. It must match one of the client's redirect URIs or wildcards. "+
-			"A wildcard never matches a URI that has '..', an encoded slash, or an OAuth response parameter such as 'code' or 'state'.").
-			Because(iam.CauseWrongRedirectURI).WithSent("redirect_uri", uri)
-	default:
-		err = invalid("The redirect_uri is not registered for this client. It must match a registered URI exactly.").
-			Because(iam.CauseWrongRedirectURI).WithSent("redirect_uri", uri)
+	if err != nil {
+		return nil, err
 	}
-	return client, err
+	if !client.AllowsRedirect(uri) {
+		return client, errUnregisteredRedirect(client, uri)
+	}
+	return client, nil
 }
 
-// clientFor finds the application of a request again: the person may have taken half an hour.
-func (s *Service) clientFor(ctx context.Context, r Request) (*iam.Client, error) {
+func errUnregisteredRedirect(client *iam.Client, uri string) error {
+	parameter := "redirect_uri"
+	message := "The redirect_uri is not registered for this client. It must match a registered URI exactly."
+
+	switch {
+	case client.SAML != nil:
+		parameter = "AssertionConsumerServiceURL"
+		message = "The AssertionConsumerServiceURL is not registered for this application. " +
+			"It must match a registered URL exactly."
+	case client.WildcardRedirects:
+		message = "The redirect_uri is not registered for this client. " +
+			"It must match one of the client's redirect URIs or wildcards. A wildcard never matches a URI that has " +
+			"'..', an encoded slash, or an OAuth response parameter such as 'code' or 'state'."
+	}
+
+	return invalid(message).Because(iam.CauseWrongRedirectURI).WithSent(parameter, uri)
+}
+
+// reloadClient looks up and checks the request's client again, because it may have changed during the sign-in.
+func (s *Service) reloadClient(ctx context.Context, r Request) (*iam.Client, error) {
 	if r.Device != nil {
 		return s.Client(ctx, r.Grant.Client)
 	}
-	return s.clientAt(ctx, r.Grant.Client, r.RedirectURI)
+	return s.clientWithRedirect(ctx, r.Grant.Client, r.RedirectURI)
 }
 
-func (r *Request) readResponse(client *iam.Client, p url.Values) error {
-	switch mode := p.Get("response_mode"); {
+// checkFlow accepts only the authorization code flow, in a form that Keystone supports and the client may use.
+func checkFlow(client *iam.Client, p url.Values) error {
+	mode := p.Get("response_mode")
+
+	switch {
 	case p.Get("request") != "":
-		return iam.Errorf(requestNotSupported, "The parameter 'request' is supported only for clients with jwks or jwks_uri: send the parameters directly.")
+		return iam.Errorf(requestNotSupported, "The parameter 'request' is supported only for clients with jwks or "+
+			"jwks_uri: send the parameters directly.")
 	case p.Get("request_uri") != "":
-		return iam.Errorf(requestURINotSupported, "The parameter request_uri is not supported: send the parameters directly.")
+		return iam.Errorf(requestURINotSupported,
+			"The parameter request_uri is not supported: send the parameters directly.")
 	case p.Get("response_type") == "":
 		return invalid("The parameter response_type is missing: it must be \"code\".")
 	case p.Get("response_type") != "code":
@@ -237,11 +307,14 @@ func (r *Request) readResponse(client *iam.Client, p url.Values) error {
 	return nil
 }
 
-// challengeForm is what S256 makes (RFC 7636 §4.2).
+// challengeForm matches a SHA-256 digest in base64url, such as a PKCE challenge (RFC 7636 §4.2).
 var challengeForm = regexp.MustCompile(`^[A-Za-z0-9_-]{43}$`)
 
+// readPKCE reads the code challenge (RFC 7636 §4.3).
 func (r *Request) readPKCE(client *iam.Client, p url.Values) error {
-	challenge, method := p.Get("code_challenge"), p.Get("code_challenge_method")
+	challenge := p.Get("code_challenge")
+	method := p.Get("code_challenge_method")
+
 	switch {
 	case challenge == "" && method != "":
 		return invalid("The request has a code_challenge_method but no code_challenge.")
@@ -252,10 +325,12 @@ func (r *Request) readPKCE(client *iam.Client, p url.Values) error {
 	case challenge != "" && !challengeForm.MatchString(challenge):
 		return invalid("The code_challenge must be the SHA-256 of the code_verifier in base64url: 43 characters.")
 	}
+
 	r.Grant.Challenge = challenge
 	return nil
 }
 
+// readPrompt reads the parameters that affect which pages the user sees.
 func (r *Request) readPrompt(client *iam.Client, p url.Values) error {
 	prompts := strings.Fields(p.Get("prompt"))
 	r.Silent = slices.Contains(prompts, "none")
@@ -265,6 +340,7 @@ func (r *Request) readPrompt(client *iam.Client, p url.Values) error {
 	if r.Silent && len(prompts) > 1 {
 		return invalid("The value prompt=none cannot be combined with other values.")
 	}
+
 	if text := p.Get("max_age"); text != "" {
 		seconds, err := strconv.ParseInt(text, 10, 32)
 		if err != nil || seconds < 0 {
@@ -272,36 +348,50 @@ func (r *Request) readPrompt(client *iam.Client, p url.Values) error {
 		}
 		r.MaxAge = &seconds
 	}
-	r.Name, r.Locales, r.Wanted = p.Get("login_hint"), p.Get("ui_locales"), strings.Fields(p.Get("acr_values"))
+
+	r.Name = p.Get("login_hint")
+	r.Locales = p.Get("ui_locales")
+	r.Wanted = strings.Fields(p.Get("acr_values"))
 	return nil
 }
 
+// readScope reads the scope and the other parameters that affect the content of the tokens.
 func (r *Request) readScope(client *iam.Client, p url.Values) (err error) {
-	if r.Grant.Scope, err = iam.ParseScopes(p.Get("scope")); err != nil {
+	r.Grant.Scope, err = iam.ParseScopes(p.Get("scope"))
+	if err != nil {
 		return err
 	}
 	r.Grant.Scope = client.WithDefaultScopes(r.Grant.Scope)
-	r.Grant.Nonce, r.Grant.KeyThumbprint = p.Get("nonce"), p.Get(paramThumbprint)
+
+	r.Grant.Nonce = p.Get("nonce")
+	r.Grant.KeyThumbprint = p.Get(paramThumbprint)
 	if r.Grant.KeyThumbprint != "" && !challengeForm.MatchString(r.Grant.KeyThumbprint) {
 		return invalid("The dpop_jkt must be the SHA-256 thumbprint of a key in base64url: 43 characters.")
 	}
+
 	return r.readClaims(p.Get("claims"))
 }
 
-// readHint takes an ID token that tells whom the application means.
+// readHint reads the id_token_hint, an earlier ID token that names the user whom the application expects.
 func (s *Service) readHint(r *Request, text string) error {
 	if text == "" {
 		return nil
 	}
+
 	hint, ok := s.View.Keys().VerifyHint(text, s.Issuer(), s.Now())
-	if !ok && r.Silent { // it may be somebody else who is signed in
-		return iam.Errorf(loginRequired, "The id_token_hint cannot be verified. It may be too old, or from another issuer.")
+	if !ok {
+		// Ignore the hint, except in a silent request, which could then switch to another user unnoticed.
+		if r.Silent {
+			return iam.Errorf(loginRequired,
+				"The id_token_hint cannot be verified. It may be too old, or from another issuer.")
+		}
+		return nil
 	}
-	if ok && !r.Subject.IsZero() && r.Subject != hint.Subject {
+
+	if !r.Subject.IsZero() && r.Subject != hint.Subject {
 		return invalid("The id_token_hint and the claims parameter refer to different people.")
 	}
-	if ok {
-		r.Subject = hint.Subject
-	}
+
+	r.Subject = hint.Subject
 	return nil
 }

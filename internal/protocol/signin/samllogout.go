@@ -56,7 +56,7 @@ func (s *Service) BeginSAMLLogout(ctx context.Context, in saml.Incoming) (l *SAM
 	if answer, done := m.LoggedOut(); answer {
 		return nil, done, nil // whatever it says, the next application is told: so it does not matter who wrote it
 	}
-	client, signature, err := s.samlClient(ctx, m)
+	client, signature, err := s.verifySAMLSender(ctx, m)
 	if err != nil {
 		return nil, false, err
 	}

@@ -8,41 +8,58 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/login"
 )
 
-// Step is what comes next for a request.
+// Step is the next thing that must happen in a sign-in.
 type Step int
 
-// The steps.
+// The steps of a sign-in.
 const (
-	Refuse  Step = iota // the application gets an error
-	LogIn               // the person proves who they are
-	Prove               // the person, who has entered a password, proves a second factor too
-	Select              // the person chooses the account
-	Consent             // the person is asked whether the application may have what it wants
-	Done                // the application gets a code
-	Deny                // the person is told that the application does not admit them
+	Refuse  Step = iota // send an error to the application
+	LogIn               // show the sign-in page
+	Prove               // ask a signed-in user for a second factor
+	Select              // show the account chooser
+	Consent             // ask the user to allow the application's request
+	Done                // send a code or an assertion to the application
+	Deny                // tell the user that they may not use the application
 )
 
-// Next decides what comes next. browser is nil where nobody is signed in, missing what the person has not allowed the
-// application yet, and methods are the second factors that the person can prove. With Refuse comes the error for the application.
+// Next decides the next step of the request. If the step is Refuse, it also returns the error for the application.
+//
+// browser is nil if nobody is signed in. missing lists the scopes that still need the user's consent, and methods
+// lists the user's second factors.
 func (r Request) Next(browser *iam.Browser, missing, methods []string, now iam.Time) (Step, error) {
-	switch {
-	case browser == nil, !r.Subject.IsZero() && r.Subject != browser.UserID:
-		return r.show(LogIn, loginRequired, "Nobody is signed in, or the application asked for a different person than the one who is signed in.")
-	case r.stale(*browser, now):
+	rightUserSignedIn := browser != nil && (r.Subject.IsZero() || r.Subject == browser.UserID)
+	if !rightUserSignedIn {
+		return r.show(LogIn, loginRequired,
+			"Nobody is signed in, or the application asked for a different person than the one who is signed in.")
+	}
+
+	if r.needsFreshLogin(*browser, now) {
 		return r.show(LogIn, loginRequired, "The person must sign in again.")
-	case r.wantsMore(browser.ACR, methods):
+	}
+
+	if r.needsStepUp(browser.ACR, methods) {
 		return r.show(Prove, loginRequired, "The person must sign in with a second factor.")
-	case len(r.Essential) > 0 && iam.MeetACR(browser.ACR, r.Essential) == "":
-		return Refuse, iam.Errorf(unmetRequirements, "The sign-in cannot satisfy the requested authentication context (acr).")
-	case r.Select && browser.AuthTime <= r.Began:
+	}
+
+	tooWeak := len(r.Essential) > 0 && iam.MeetACR(browser.ACR, r.Essential) == ""
+	if tooWeak {
+		return Refuse, iam.Errorf(unmetRequirements,
+			"The sign-in cannot satisfy the requested authentication context (acr).")
+	}
+
+	// A user who has signed in during this request has already chosen an account.
+	if r.Select && browser.AuthTime <= r.Began {
 		return r.show(Select, selectionRequired, "The person has to choose an account.")
-	case r.Ask || len(missing) > 0:
+	}
+
+	if r.Ask || len(missing) > 0 {
 		return r.show(Consent, consentRequired, "The person has not given consent yet.")
 	}
+
 	return Done, nil
 }
 
-// show is the step, unless no page may be shown.
+// show returns a step that needs a page. If prompt=none forbids pages, it refuses with the given error instead.
 func (r Request) show(step Step, code iam.Code, text string) (Step, error) {
 	if r.Silent {
 		return Refuse, iam.Errorf(code, "%s", text)
@@ -50,35 +67,54 @@ func (r Request) show(step Step, code iam.Code, text string) (Step, error) {
 	return step, nil
 }
 
-// wantsMore tells whether the application asks for a stronger login than this one, and the person can prove that much. Without a page
-// only what is essential counts.
-func (r Request) wantsMore(acr string, methods []string) bool {
-	wanted := r.acrs()
-	if len(r.Essential) == 0 && (r.Silent || r.Proved) || len(wanted) == 0 || iam.MeetACR(acr, wanted) != "" {
+// needsStepUp reports whether the application asks for a stronger login than acr, and one of the user's methods can
+// provide it.
+func (r Request) needsStepUp(acr string, methods []string) bool {
+	wanted := r.requestedACRs()
+
+	// A mere preference is no reason to fail a silent request, or to ask the user twice.
+	optional := len(r.Essential) == 0
+	if optional && (r.Silent || r.Proved) {
 		return false
 	}
-	return len(methods) > 0 && slices.Contains(wanted, iam.ACRSecondFactor) ||
-		slices.Contains(methods, login.MethodPasskey) && slices.Contains(wanted, iam.ACRPasskey)
+
+	if r.isSatisfiedBy(acr) {
+		return false
+	}
+
+	anyFactorHelps := len(methods) > 0 && slices.Contains(wanted, iam.ACRSecondFactor)
+	passkeyHelps := slices.Contains(methods, login.MethodPasskey) && slices.Contains(wanted, iam.ACRPasskey)
+	return anyFactorHelps || passkeyHelps
 }
 
-// acrs are those of which the application wants one.
-func (r Request) acrs() []string {
+// requestedACRs returns the login strengths (acr values) that the application asks for. Any one of them is enough.
+func (r Request) requestedACRs() []string {
 	if len(r.Essential) > 0 {
 		return r.Essential
 	}
 	return r.Wanted
 }
 
-// WantsPasskey tells whether the application asks for a passkey that verifies its user, and must whether nothing else will do.
-func (r Request) WantsPasskey() (wants, must bool) {
-	wants = slices.Contains(r.acrs(), iam.ACRPasskey) && iam.MeetACR(iam.ACRSecondFactor, r.acrs()) == ""
-	return wants, wants && len(r.Essential) > 0
+// isSatisfiedBy reports whether a login of strength acr is as strong as the application asks.
+func (r Request) isSatisfiedBy(acr string) bool {
+	wanted := r.requestedACRs()
+	return len(wanted) == 0 || iam.MeetACR(acr, wanted) != ""
 }
 
-// stale tells whether the login is too old for the application. One that was made for this request never is.
-func (r Request) stale(b iam.Browser, now iam.Time) bool {
+// WantsPasskey reports whether the application asks for a passkey with user verification, and whether it insists.
+func (r Request) WantsPasskey() (wants, must bool) {
+	wanted := r.requestedACRs()
+	wants = slices.Contains(wanted, iam.ACRPasskey) && iam.MeetACR(iam.ACRSecondFactor, wanted) == ""
+	must = wants && len(r.Essential) > 0
+	return wants, must
+}
+
+// needsFreshLogin reports whether prompt=login or max_age requires the user to sign in again.
+func (r Request) needsFreshLogin(b iam.Browser, now iam.Time) bool {
 	if b.AuthTime > r.Began {
-		return false
+		return false // the user has signed in during this request
 	}
-	return r.Fresh || r.MaxAge != nil && now.Sub(b.AuthTime) > time.Duration(*r.MaxAge)*time.Second
+
+	tooOld := r.MaxAge != nil && now.Sub(b.AuthTime) > time.Duration(*r.MaxAge)*time.Second
+	return r.Fresh || tooOld
 }

@@ -18,7 +18,7 @@ func (s *Service) Unfinished(ctx context.Context, cookie string) (*iam.Browser, 
 	if err := s.State.CatchUp(ctx); err != nil { // the step before may have been done on another node
 		return nil, err
 	}
-	b, err := s.browser(c, access.AfterSteps)
+	b, err := s.findBrowser(c, access.AfterSteps)
 	if b == nil || b.Steps == 0 {
 		return nil, err
 	}
