@@ -1,6 +1,9 @@
 package api
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Health reports whether the node that answers can serve requests correctly.
 type Health struct {
@@ -54,6 +57,14 @@ func (c Cluster) HoldingNodes() (names []string) {
 		}
 	}
 	return names
+}
+
+// IsForming tells whether the node is not a member of a cluster yet, or has set its data aside and waits to join again.
+func (n Node) IsForming() bool { return n.Role == "forming" }
+
+// HasMembers is false if the answering node has not joined a cluster, and so reports only on itself.
+func (c Cluster) HasMembers() bool {
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return !n.IsForming() })
 }
 
 // Epoch is the period that began when Keystone last revoked all tokens. All tokens and sessions from before this period are invalid.

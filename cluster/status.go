@@ -228,10 +228,20 @@ func (s statusPoller) ask(ctx context.Context, m raft.Server) (report, error) {
 	return r, err
 }
 
+// membersAndSelf includes this node while it waits to join, because nobody else knows what it has set aside.
+func (s statusPoller) membersAndSelf() []raft.Server {
+	servers := s.node.members.servers()
+	self := raft.Server{ID: raft.ServerID(s.node.self.nodeID), Address: raft.ServerAddress(s.node.Address())}
+	if slices.ContainsFunc(servers, func(m raft.Server) bool { return m.ID == self.ID }) {
+		return servers
+	}
+	return append(slices.Clone(servers), self)
+}
+
 // status asks all members at once.
 func (s statusPoller) status(ctx context.Context) Status {
 	n := s.node
-	servers := n.members.servers()
+	servers := s.membersAndSelf()
 	out := Status{ClusterID: n.self.identity.cluster(), Leader: n.Leader(), Commands: n.config.FSM.Needs(), Nodes: make([]NodeStatus, len(servers))}
 	if r := n.members.raft.Load(); r != nil {
 		out.Term = r.CurrentTerm()

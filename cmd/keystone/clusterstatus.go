@@ -105,6 +105,9 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 		if status.Stale {
 			fmt.Fprintln(out, "This node cannot reach a leader that has a majority of the nodes. The status below is this node's own view, and may be out of date.")
 		}
+		if !status.HasMembers() {
+			fmt.Fprintln(out, `This node waits to join a cluster. If that lasts, run "keystone doctor".`)
+		}
 		if status.ReadOnly {
 			fmt.Fprintln(out, "DISK FULL: nothing can be changed until you free some disk space. Reading still works.")
 		}

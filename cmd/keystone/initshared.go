@@ -85,7 +85,7 @@ func (s *firstSteps) membersShareAddress(ctx context.Context) (shared, allAsked 
 	}
 	defer c.Close()
 	status, err := c.Cluster(ctx)
-	if err != nil || len(status.Nodes) == 0 {
+	if err != nil || !status.HasMembers() {
 		return false, false
 	}
 	shared = slices.ContainsFunc(status.Nodes, func(n api.Node) bool {

@@ -46,7 +46,7 @@ secret. The printed line starts with a space, so most shells don't save the line
 			}
 			var addresses []string
 			for _, n := range status.Nodes {
-				if n.State == "alive" {
+				if n.State == "alive" && !n.IsForming() {
 					addresses = append(addresses, n.Address)
 				}
 			}

@@ -146,7 +146,7 @@ func (r *secretReplacement) begin() error {
 
 // checkNodes refuses a change that could not finish.
 func (r *secretReplacement) checkNodes(status api.Cluster, fresh secret.ClusterSecret) error {
-	if len(status.Nodes) == 0 {
+	if !status.HasMembers() {
 		return errors.New("this node is not a member of a cluster yet")
 	}
 	if status.Mixed {
@@ -196,7 +196,7 @@ func (r *secretReplacement) cancel() error {
 		fresh = r.held[len(r.held)-1].Fingerprint()
 	}
 	status, err := r.clusterStatus()
-	loaded := err != nil || len(status.Nodes) == 0
+	loaded := err != nil || !status.HasMembers()
 	for _, n := range status.Nodes {
 		if slices.Index(n.Secrets, fresh) == 0 {
 			return node.ErrSecretInUse

@@ -225,6 +225,7 @@ func (x *exchange) finish(cmd *cobra.Command, status api.Cluster, held []secret.
 func (x *exchange) ready(status api.Cluster, counts, takes secret.ClusterSecret) error {
 	for _, n := range status.Nodes {
 		switch {
+		case !status.HasMembers(): // this node may need the new secret in order to join
 		case n.State != "alive" || len(n.Secrets) == 0:
 			return fmt.Errorf("node %q does not report which secrets it uses: start the node, or remove it from the cluster if it is permanently lost; nothing was changed", n.Name)
 		case !slices.Contains(n.Secrets, takes.Fingerprint()):

@@ -73,6 +73,8 @@ func secretAdvice(out io.Writer, status api.Cluster) string {
 		}
 	}
 	switch {
+	case !status.HasMembers():
+		return "This node has not joined a cluster, so it does not know which secrets the other nodes use."
 	case len(takes) == 1:
 		return "All nodes use the same secret, and accept no other."
 	case len(counts) > 1:
@@ -127,7 +129,7 @@ func awaitSecretChange(cmd *cobra.Command, limit time.Duration) error {
 		}
 		advice := replacementAdvice(cmd, status)
 		unfinished := slices.ContainsFunc(status.Nodes, func(n api.Node) bool { return len(n.Secrets) != 1 })
-		if advice != "" || unfinished || len(status.Nodes) == 0 || !status.SecretSettled {
+		if advice != "" || unfinished || !status.HasMembers() || !status.SecretSettled {
 			return fmt.Errorf("the change of the cluster secret has not finished. %s", cmp.Or(advice, `See "keystone secret status"`))
 		}
 		return nil

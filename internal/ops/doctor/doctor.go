@@ -114,6 +114,11 @@ func (d *Doctor) newExamination(by iam.Permissions, now time.Time) *examination 
 // Examine returns the findings, the most urgent first. by decides which names they reveal.
 func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time) ([]api.Finding, error) {
 	e := d.newExamination(by, now)
+	if len(cluster.Nodes) == 1 && cluster.Nodes[0].IsForming() {
+		e.checkWaitingNode(cluster)
+		return e.findings(), nil
+	}
+
 	e.checkCluster(cluster)
 	e.checkNodes(cluster.Nodes)
 	e.checkSlowCallers(cluster.Nodes)

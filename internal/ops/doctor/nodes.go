@@ -29,7 +29,7 @@ func (e *examination) checkCluster(c api.Cluster) {
 	}
 	voters := 0
 	for _, n := range c.Nodes {
-		if n.Role != "nonvoter" {
+		if votes(n) {
 			voters++
 		}
 	}
@@ -59,6 +59,7 @@ func (e *examination) checkNodes(nodes []api.Node) {
 		e.reportEach(c, iam.ScopeReadCluster, names)
 	}
 	e.nameTroubles(nodes)
+	e.nameLostChanges(nodes)
 	e.nameIgnoredSettings(nodes)
 }
 
@@ -66,7 +67,7 @@ func (e *examination) checkNodes(nodes []api.Node) {
 func (e *examination) checkMajority(nodes []api.Node) {
 	voters, running := 0, 0
 	for _, n := range nodes {
-		if n.Role == "nonvoter" {
+		if !votes(n) {
 			continue
 		}
 		voters++
@@ -86,6 +87,23 @@ func (e *examination) checkMajority(nodes []api.Node) {
 		}
 	}
 }
+
+// checkWaitingNode examines a node that has not joined a cluster. Its empty state says nothing about the cluster's.
+func (e *examination) checkWaitingNode(c api.Cluster) {
+	e.checkNodes(c.Nodes)
+	e.checkClock()
+	e.checkTLS()
+
+	e.report(noLeader)
+	f := e.found[noLeader]
+	f.Remedy = "This node waits to join a cluster. " +
+		"Start the other nodes, and check that they reach each other on the cluster port. " +
+		"If most nodes have lost their data for good, stop all nodes, " +
+		"and run keystone cluster recover on the one with the newest data, not on this one."
+	e.found[noLeader] = f
+}
+
+func votes(n api.Node) bool { return n.Role != "nonvoter" && !n.IsForming() }
 
 func isDown(n api.Node) bool { return n.State != "alive" && n.Trouble == "" }
 
@@ -115,6 +133,19 @@ func (e *examination) nameTroubles(nodes []api.Node) {
 		}
 	}
 	e.found[nodeTrouble] = f
+}
+
+func (e *examination) nameLostChanges(nodes []api.Node) {
+	f, found := e.found[changesLost]
+	if !found || !e.by.Grants(iam.ScopeReadCluster) {
+		return
+	}
+	for _, n := range nodes {
+		if len(n.LostChanges) > 0 {
+			f.Summary += " On " + n.Name + ", see " + strings.Join(n.LostChanges, ", ") + " in the data folder."
+		}
+	}
+	e.found[changesLost] = f
 }
 
 func (e *examination) nameIgnoredSettings(nodes []api.Node) {
