@@ -88,6 +88,9 @@ type Client struct {
 
 	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
+	// One explanation for each of the client's settings that has no effect.
+	Warnings []string `json:"warnings,omitzero"`
+
 	// The application's OpenID Connect settings, as lines for an environment file. The lines include the client secret only if this
 	// response shows the secret. Absent in lists, and for clients that don't use OpenID Connect.
 	Environment []string `json:"environment,omitzero"`

@@ -139,6 +139,9 @@ type AccessLoss struct {
 	AffectsCaller bool `json:"affects_caller,omitzero"`
 	// For each changed identity provider that Keystone could not ask about its people, by name, the reason. More people may lose access.
 	Unchecked map[string]string `json:"unchecked,omitzero"`
+	// Effects that the numbers don't show, such as who can still sign in without an identity provider. The dry run of a
+	// configuration has them in its notes instead.
+	Warnings []string `json:"warnings,omitzero"`
 	// How many of the resources in `names` Keystone would refuse to change. Only in previews that send `names`. The other numbers assume
 	// that these resources stay unchanged.
 	Refused int `json:"refused,omitzero"`

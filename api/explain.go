@@ -30,6 +30,8 @@ type AccessExplanation struct {
 	// for OAuth, `saml` for SAML, `ldap` for LDAP, and also `ssh` for Linux hosts. Introspection and proxy headers have the same claims as
 	// the access token. Empty if the person has no access.
 	Claims map[string]map[string]any `json:"claims"`
+	// One explanation for each header in which a reverse proxy gets only some of the values, because the list is too long.
+	Warnings []string `json:"warnings,omitzero"`
 }
 
 // AccessPath is one way in which a person has access to an application: through a role or a group.

@@ -297,6 +297,8 @@ type ImportNote struct {
 	Reason  string `json:"reason"`
 	// The cause of the note, for programs, such as "taken" or "unknown_role". Not every note has a rule.
 	Rule string `json:"rule,omitempty"`
+	// The row's username, client_id or name in the source. Only in the reports of `keystone import`.
+	Name string `json:"name,omitempty"`
 }
 
 // ImportState is the progress of an import. Its counts cover all batches.

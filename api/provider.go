@@ -56,6 +56,8 @@ type Provider struct {
 	SAMLEncryption bool      `json:"saml_encryption"`
 	Enabled        bool      `json:"enabled"`
 	CreatedAt      time.Time `json:"created_at"`
+	// Says who can still sign in although the provider no longer admits them. Absent from lists of providers.
+	Warnings []string `json:"warnings,omitzero"`
 }
 
 // Providers are all identity providers.
