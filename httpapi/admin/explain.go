@@ -78,6 +78,7 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 	e, err := a.OAuth.Explain(ctx, user.ID, client, scope)
 	if err == nil && client.Protocol == iam.ProtocolLDAP {
 		e.Scope = nil
+		e.Warnings = nil
 		e.Claims, err = a.explainLDAP(e.Subject.User, client)
 	}
 	if err == nil && client.Linux && e.Decision == access.Admitted {
@@ -89,6 +90,7 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 		Reason:               strings.TrimSpace(e.Decision.Reason(client) + " " + e.Passwords),
 		SecondFactorRequired: e.NeedsSecondFactor, HasSecondFactor: e.HasSecondFactor,
 		Roles: e.Subject.RoleNames(), Groups: e.Subject.GroupNames(), Scopes: e.Scope, Claims: e.Claims,
+		Warnings: e.Warnings,
 	}, err
 }
 

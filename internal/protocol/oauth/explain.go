@@ -28,6 +28,7 @@ type Explanation struct {
 	Passwords string
 	Scope     []string
 	Claims    map[string]map[string]any // by destination; empty for somebody who is refused
+	Warnings  []string                  // about headers that a proxy gets only in part
 }
 
 func (s *Service) standing(r *store.Reader, u iam.User, client *iam.Client) Standing {
@@ -82,9 +83,23 @@ func (s *Service) Explain(ctx context.Context, user iam.ID, client *iam.Client, 
 			e.Claims["id_token"] = claims.For(claims.IDToken, r, &e.Subject, release).ByName
 			e.Claims["userinfo"] = claims.For(claims.Userinfo, r, &e.Subject, release).ByName
 		}
-		return nil
+		e.Warnings, err = explainCutHeaders(r, &e.Subject, release)
+		return err
 	})
 	return e, err
+}
+
+// explainCutHeaders applies to every client, because a proxy may check any access token.
+func explainCutHeaders(r *store.Reader, s *access.Subject, release claims.Release) (warnings []string, err error) {
+	client := release.Client
+	if client.HasProxyCallback() { // its visitors request no scopes
+		if release.Scope, err = access.GrantScope(r, s, client, nil); err != nil {
+			return nil, err
+		}
+	}
+
+	roles := claims.For(claims.AccessToken, r, s, release).Roles
+	return claims.DescribeCutHeaders(client, roles, release.Scope, claims.Mapped(r, s, client)), nil
 }
 
 // accessTokenClaims are those claims of an access token that do not depend on the sign-in.

@@ -84,6 +84,9 @@ func explanationRows(out io.Writer, e api.AccessExplanation) []table.Row {
 	for _, destination := range slices.Sorted(maps.Keys(e.Claims)) {
 		rows = append(rows, table.Row{destination, jsonLines(e.Claims[destination])})
 	}
+	for _, warning := range e.Warnings {
+		rows = append(rows, table.Row{"warning", wrappedText(warning)})
+	}
 	return rows
 }
 
