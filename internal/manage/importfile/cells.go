@@ -157,7 +157,7 @@ func (r *row) setEmail(text string) {
 
 // setPassword takes only a hash that names its format. Bare digits may be a password as well as its digest.
 func (r *row) setPassword(text string) {
-	if strings.ContainsAny(text, "${") || noPasswordHash.MatchString(text) {
+	if strings.ContainsAny(text, "${") || lockedHash.MatchString(text) || noPasswordHash.MatchString(text) {
 		r.setHash(text)
 	} else if text != "" {
 		r.leavePassword("was left out: passwords in plain text are not imported")

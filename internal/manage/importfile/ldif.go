@@ -248,11 +248,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 		r.setShell(shell)
 	}
 	r.setSSHKeys(slices.Concat(e.values[attributeSSHKey], e.values[attributeIPASSHKey]))
-	if hash := e.first("userpassword"); strings.HasPrefix(hash, "{") || lockedHash.MatchString(hash) || noPasswordHash.MatchString(hash) {
-		r.setHash(hash)
-	} else if hash != "" {
-		r.leavePassword("was left out: passwords in plain text are not imported")
-	}
+	r.setPassword(e.first("userpassword"))
 	primary := e.primaryGroupKey()
 	if r.groups = d.groupsOf(e, "uid "+iam.Fold(u.Username), "gid "+e.first("gidnumber"), primary); len(d.groups) > 0 {
 		r.told = append(r.told, fieldGroups)
