@@ -15,6 +15,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/oldenv"
+	"github.com/keystone-auth/keystone/internal/crypto/publishedkey"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
@@ -185,6 +186,10 @@ func (s *firstSteps) tellOldService(out io.Writer) {
 	}
 	for _, note := range s.old.Notes {
 		printWrapped(out, "- ", note)
+	}
+	if publishedkey.Has(s.old.Values[oldenv.SigningKey]) {
+		fmt.Fprintln(out)
+		printWrapped(out, "warning: ", publishedkey.Warning)
 	}
 	fmt.Fprintln(out)
 	if s.config == config.PackagedFile {

@@ -113,6 +113,7 @@ var criticalTexts = []text{
 }
 
 var warningTexts = []text{
+	sharedKeyPublishedText,
 	stolenInUseText, secretChangeUnfinishedText, clocksDriftText,
 	serviceKeysEndingText, clientCertificatesEndingText, appCertificatesEndingText, appCertificatesOrphanedText, workloadTrustEndingText, lastAdminEndingText,
 	{backupMissing, warning, "No backup is on record%s.", "Create a backup, and keep it on another machine.", "keystone backup create FILE", "run/backup.html"},

@@ -3,13 +3,15 @@ package doctor
 import (
 	"slices"
 
+	"github.com/keystone-auth/keystone/internal/crypto/publishedkey"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
 
 const (
-	sharedKeyUnused  code = "shared_key_unused"
-	sharedKeyMissing code = "shared_key_missing"
+	sharedKeyUnused    code = "shared_key_unused"
+	sharedKeyMissing   code = "shared_key_missing"
+	sharedKeyPublished code = "shared_key_published"
 )
 
 var (
@@ -22,9 +24,28 @@ var (
 		sharedKeyMissing, warning, "JWT_ALGORITHM is HS256, but the cluster has no shared key, so it still signs tokens with the previous algorithm.",
 		"Set JWT_SECRET_KEY or JWT_SECRET_KEY_FILE on every node, and restart the nodes.", "", "move/fastapi.html",
 	}
+	sharedKeyPublishedText = text{
+		sharedKeyPublished, warning,
+		"Anybody can forge tokens, because the cluster accepts a signing key from the FastAPI service's public repository.",
+		"With HS256, first set a new JWT_SECRET_KEY on every node, and restart the nodes. Run the command below, " +
+			"and then replace the key in every service that has it. Editing .env alone replaces nothing.",
+		"keystone key rotate --immediately", "reference/credentials.html#replace-a-published-signing-key",
+	}
 )
 
+// checkPublishedKeys reads the stored keys, because a key outlives its place in a node's configuration.
+func (e *examination) checkPublishedKeys(r *store.Reader) {
+	for _, key := range r.Keys() {
+		stillVerifies := key.VerifyUntil == 0 || iam.TimeOf(e.now) < key.VerifyUntil
+		if stillVerifies && publishedkey.HasID(key.ID) {
+			e.report(sharedKeyPublished)
+		}
+	}
+}
+
 func (e *examination) checkSharedKey(r *store.Reader) {
+	e.checkPublishedKeys(r)
+
 	stillSigns := func(k iam.Key) bool { return k.Algorithm != "HS256" && !k.Beside && k.VerifyUntil == 0 }
 	switch wanted := e.settings.Algorithm == "HS256"; {
 	case !wanted && e.local.SharedKey:

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/crypto/publishedkey"
 	"github.com/keystone-auth/keystone/internal/ops/certs"
 )
 
@@ -41,6 +42,9 @@ command also lists variables that have no effect, but does not count them as pro
 		}
 		if n := r.config.Node; !n.SharedKey.IsZero() && n.Settings.Algorithm != "HS256" {
 			fmt.Fprintln(cmd.ErrOrStderr(), "note: "+unusedSharedKey)
+		}
+		if publishedkey.Has(r.config.Node.SharedKey.Reveal()) {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning: "+publishedkey.Warning)
 		}
 		if t := r.config.Node.TLS; t.CertFile != "" && t.KeyFile != "" {
 			if _, err := certs.OpenFiles(t, slog.New(slog.DiscardHandler)); err != nil {
