@@ -3,6 +3,7 @@ package bench
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -55,6 +56,7 @@ func (r *request) appendTo(b []byte, to *node) []byte {
 type node struct {
 	url     string
 	address string // host:port
+	inside  string // dialed instead of address, if set
 	host    string // as in the Host header
 	headers string // extra headers, each preceded by CRLF
 	secure  *tls.Config
@@ -195,11 +197,12 @@ func readHead(head []byte) (status, length int, plain bool) {
 
 func (c *conn) dial(ctx context.Context) (err error) {
 	n := &c.nodes[c.at]
+	address := cmp.Or(n.inside, n.address)
 	d := net.Dialer{Timeout: answerTimeout}
 	if n.secure != nil {
-		c.net, err = (&tls.Dialer{NetDialer: &d, Config: n.secure}).DialContext(ctx, "tcp", n.address)
+		c.net, err = (&tls.Dialer{NetDialer: &d, Config: n.secure}).DialContext(ctx, "tcp", address)
 	} else {
-		c.net, err = d.DialContext(ctx, "tcp", n.address)
+		c.net, err = d.DialContext(ctx, "tcp", address)
 	}
 	if err != nil {
 		c.net = nil

@@ -46,6 +46,9 @@ func (s *fixtures) directoryOf(member api.Node, roots *x509.CertPool) (d directo
 	if own, err := url.Parse(NodeURL(member)); err == nil {
 		hosts = []string{net.JoinHostPort(own.Hostname(), u.Port()), u.Host}
 	}
+	if inside := s.site.Inside[NodeURL(member)].LDAP; inside != "" {
+		hosts = []string{inside}
+	}
 	for _, d.url.Host = range hosts {
 		var c *ldap.Conn
 		if c, err = d.dial(); err == nil {

@@ -19,6 +19,8 @@ type Target struct {
 	// Nodes are the addresses of the nodes, such as http://127.0.0.1:8000. The connections are spread over
 	// them.
 	Nodes []string
+	// Inside says where to connect instead, for those of the Nodes whose published ports are out of reach.
+	Inside map[string]InsideAddresses
 	// Sessions are existing refresh tokens that the refresh scenario picks at random. It replaces each used token with its successor.
 	Sessions []string
 	// Usernames are existing users to use instead of new ones. They sign in to ClientID with Password, and own the Sessions.
@@ -42,6 +44,9 @@ type Target struct {
 	// AdminUntil is when the token of Admin expires, if that is known.
 	AdminUntil time.Time
 }
+
+// InsideAddresses are a node's listeners in a network of containers, as host:port.
+type InsideAddresses struct{ HTTP, LDAP string }
 
 // NodeURL is the URL of a node's API. A node announces host:port, or a URL if it speaks TLS.
 func NodeURL(n api.Node) string {
@@ -74,6 +79,7 @@ func (s *Target) resolve() ([]node, paths, error) {
 		if err != nil {
 			return nil, paths{}, err
 		}
+		n.inside = s.Inside[address].HTTP
 		nodes = append(nodes, n)
 	}
 	if nodes == nil && s.Admin != nil {

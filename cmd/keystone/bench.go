@@ -302,6 +302,9 @@ func (o *benchOptions) findCluster(ctx context.Context, cmd *cobra.Command) (clo
 	if len(o.site.Nodes) > 0 {
 		return admin.Close, nil
 	}
+	if own, err := config.OfNode(cmd.Flags()); err == nil { // the test also works for a user who can't read the configuration
+		o.site.Inside = findInsideAddresses(ctx, own.Node, status.Nodes)
+	}
 	for _, n := range status.Nodes {
 		if n.HTTP != "" && n.State == "alive" {
 			o.site.Nodes = append(o.site.Nodes, bench.NodeURL(n))
