@@ -3,11 +3,13 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 )
 
 // printStartAdvice says how to start the node whose data folder a restore or a recovery has written. A plain keystone serve reads no
@@ -19,6 +21,11 @@ func printStartAdvice(cmd *cobra.Command, c config.Config, nodeName string) {
 	w, flags := cmd.ErrOrStderr(), repeatedServeFlags(cmd)
 	if nodeName != c.Node.Name {
 		flags += " --name " + cli.ShellWord(nodeName)
+	}
+	if machine.InContainer() {
+		fmt.Fprintf(w, "Now start the container of the node %q with this volume. The manual has the steps:\n\n  %s\n\n",
+			nodeName, strings.Join(containerPages("recover"), "\n  "))
+		return
 	}
 	if c.File == config.PackagedFile && config.SameFolder(c.Node.DataDir, config.PackagedData) && flags == "" {
 		fmt.Fprint(w, "To start the node, run:\n\n  systemctl enable --now keystone\n\n")
@@ -33,6 +40,14 @@ func printStartAdvice(cmd *cobra.Command, c config.Config, nodeName string) {
 		if cmd.Name() == "restore" {
 			fmt.Fprintf(w, "The restore did not change %s. If you meant to replace the data there, stop the node, move that folder's contents aside, and restore the backup into that folder.\n", near(other))
 		}
+	}
+}
+
+// containerPages links to a section that both pages on containers have. It names the files, because no node may be running.
+func containerPages(section string) []string {
+	return []string{
+		"Docker:     docs/start/containers.md#" + section,
+		"Kubernetes: docs/start/kubernetes.md#" + section,
 	}
 }
 

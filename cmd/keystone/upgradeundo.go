@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 )
@@ -45,7 +46,11 @@ serve. The backup is deleted after twice KEYSTONE_COMPACT_EVERY_DAYS, or by "key
 			"removed since then. Everybody must sign in again, and API keys and device passwords are suspended until you resume them.\n"+
 			"Later changes of the mail server, the backup schedule, the trusted authorities and the branding are lost too.\n"+
 			"Nothing has been changed yet. Keep this text, because the previous release can't print it.\n\n", at.Format(time.RFC3339))
-		printUndoSteps(cmd, c, name)
+		if machine.InContainer() {
+			printContainerUndoSteps(cmd, c, name)
+		} else {
+			printUndoSteps(cmd, c, name)
+		}
 		return nil
 	}
 	return cmd
@@ -67,6 +72,39 @@ func findUpgradeBackup(data string) (name string, at time.Time, err error) {
 		"If the upgrade is not finished yet, you need none: install the previous release on one machine after the other")
 }
 
+// stepPrinter prints the next step of a numbered list.
+type stepPrinter func(text string, commands ...string)
+
+func newStepPrinter(out io.Writer) stepPrinter {
+	count := 0
+	return func(text string, commands ...string) {
+		count++
+		fmt.Fprintf(out, "%d. %s\n", count, text)
+		for _, line := range commands {
+			fmt.Fprintln(out, "     "+line)
+		}
+	}
+}
+
+func printContainerUndoSteps(cmd *cobra.Command, c config.Config, name string) {
+	file := filepath.Join(c.Node.DataDir, name, backup.BeforeUpgradeFile)
+
+	step := newStepPrinter(cmd.OutOrStdout())
+	step(fmt.Sprintf("Copy the backup %s out of the container of the node %q.", file, c.Node.Name))
+	step("Restore it on empty volumes, with the previous image. The manual has the commands for both steps:",
+		containerPages("upgrade")...)
+	printStepsAfterRestore(cmd, step, c.Node.DataDir, name)
+}
+
+func printStepsAfterRestore(cmd *cobra.Command, step stepPrinter, data, name string) {
+	if commands, err := settingsChangedSince(cmd, data, name); err != nil {
+		step(fmt.Sprintf("Repeat your later changes of settings. They can't be listed here (%v), so save the output of keystone settings show before you begin.", err))
+	} else if len(commands) > 0 {
+		step("Repeat the changes of settings that the restore has undone:", append([]string{"keystone health --wait 1m --data " + word(data)}, commands...)...)
+	}
+	step("If you use keystone import sync, restart it now. Until then, the people whom it has disabled since the upgrade are active again.")
+}
+
 func printUndoSteps(cmd *cobra.Command, c config.Config, name string) {
 	data := c.Node.DataDir
 	kept := filepath.Join(data, node.UndoneUpgradeName(name))
@@ -79,25 +117,13 @@ func printUndoSteps(cmd *cobra.Command, c config.Config, name string) {
 	if c.File != "" {
 		flags = " --config " + word(c.File) + flags
 	}
-	count := 0
-	step := func(text string, commands ...string) {
-		count++
-		fmt.Fprintf(cmd.OutOrStdout(), "%d. %s\n", count, text)
-		for _, line := range commands {
-			fmt.Fprintln(cmd.OutOrStdout(), "     "+line)
-		}
-	}
+	step := newStepPrinter(cmd.OutOrStdout())
 	step("Stop Keystone on every machine. With systemd, run systemctl stop keystone.")
 	step("On this machine, move the new data aside:", "mv "+word(filepath.Join(data, name))+" "+word(kept), "mv "+files+" "+word(kept))
 	step("Install the previous release on this machine. Releases before 0.6.0 can't open the backup.")
 	step("Restore the backup with that release:", "keystone restore "+word(filepath.Join(kept, backup.BeforeUpgradeFile))+flags)
 	step("Start Keystone on this machine, and follow the advice that the restore has printed.")
-	if commands, err := settingsChangedSince(cmd, data, name); err != nil {
-		step(fmt.Sprintf("Repeat your later changes of settings. They can't be listed here (%v), so save the output of keystone settings show before you begin.", err))
-	} else if len(commands) > 0 {
-		step("Repeat the changes of settings that the restore has undone:", append([]string{"keystone health --wait 1m --data " + word(data)}, commands...)...)
-	}
-	step("If you use keystone import sync, restart it now. Until then, the people whom it has disabled since the upgrade are active again.")
+	printStepsAfterRestore(cmd, step, data, name)
 	members := cluster.RecordedMembers(data)
 	if len(members) <= 1 {
 		return

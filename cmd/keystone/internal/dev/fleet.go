@@ -204,8 +204,8 @@ func (f *fleet) ended(e exit) {
 		return
 	}
 	f.running[e.index] = nil
-	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s. To start the node again, send SIGHUP to the \"keystone dev\" process: kill -HUP %d\n",
-		f.dev.allNodes()[e.index].Name, e.cmd.Process.Pid, f.how(e), os.Getpid())
+	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s. To start the node again, send SIGHUP to the \"keystone dev\" process: %s\n",
+		f.dev.allNodes()[e.index].Name, e.cmd.Process.Pid, f.how(e), restartCommand())
 }
 
 // how is the way in which a node ended, in its own words if it had the time for some.

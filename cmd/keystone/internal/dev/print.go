@@ -4,8 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"strings"
+
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 )
 
 // Report is the line of `keystone dev --json`.
@@ -46,20 +47,30 @@ func (f *fleet) print(out io.Writer) error {
 	fmt.Fprintf(&b, "  %s/console   the console for administrators\n", d.publicURL())
 	fmt.Fprintf(&b, "\n  username   %s\n  password   %s\n", d.Admin.Username, d.Admin.Password)
 	fmt.Fprintf(&b, "\nAdd login to your own application:\n\n  %s\n", register)
-	restart := ""
-	if len(d.Nodes) > 1 {
-		b.WriteString("\nTry stopping a node with one of these commands. You stay signed in.\n\n")
-		restart = fmt.Sprintf("\nTo restart the stopped node, run: kill -HUP %d\n", os.Getpid())
-	} else {
-		b.WriteString("\nTo simulate a crash of the node:\n\n")
-	}
-	for i, n := range d.Nodes {
-		fmt.Fprintf(&b, "  kill -9 %-7d   # %s, %s\n", f.running[i].Process.Pid, n.Name, n.url())
-	}
-	b.WriteString(restart + d.lines(f.command("dev token")) + f.protocolLines() + f.siteLines(out))
+	b.WriteString(f.crashLines() + d.lines(f.command("dev token")) + f.protocolLines() + f.siteLines(out))
 	fmt.Fprintf(&b, "\nCtrl-C stops everything. The data stays in %s.\n", d.Path)
 	_, err := io.WriteString(out, b.String())
 	return err
+}
+
+// crashLines are left out in a container: on the host, these process IDs belong to other programs.
+func (f *fleet) crashLines() string {
+	if machine.InContainer() {
+		return ""
+	}
+
+	var b strings.Builder
+	restart := ""
+	if len(f.dev.Nodes) > 1 {
+		b.WriteString("\nTry stopping a node with one of these commands. You stay signed in.\n\n")
+		restart = fmt.Sprintf("\nTo restart the stopped node, run: %s\n", restartCommand())
+	} else {
+		b.WriteString("\nTo simulate a crash of the node:\n\n")
+	}
+	for i, n := range f.dev.Nodes {
+		fmt.Fprintf(&b, "  kill -9 %-7d   # %s, %s\n", f.running[i].Process.Pid, n.Name, n.url())
+	}
+	return b.String() + restart
 }
 
 // command is a line that runs this program on this cluster.
@@ -67,7 +78,7 @@ func (f *fleet) command(arguments string) string {
 	if f.options.data != DefaultData {
 		arguments += " --data " + f.options.data
 	}
-	return os.Args[0] + " " + arguments
+	return programCommand() + " " + arguments
 }
 
 func (f *fleet) printJSON(out io.Writer) error {
@@ -89,7 +100,12 @@ func (f *fleet) printJSON(out io.Writer) error {
 
 // lines use the API from a shell: each step goes to another node.
 func (d *Cluster) lines(getToken string) string {
-	on := func(i int) string { return d.Nodes[i%len(d.Nodes)].url() }
+	on := func(i int) string {
+		if machine.InContainer() { // the nodes' own ports can't be published
+			return d.publicURL()
+		}
+		return d.Nodes[i%len(d.Nodes)].url()
+	}
 	var b strings.Builder
 	b.WriteString("\nUse the API: get a token, check it, revoke it.\n\n")
 	fmt.Fprintf(&b, "  TOKEN=$(%s)\n", getToken)

@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
@@ -339,8 +340,10 @@ func (f *fleet) siteLines(out io.Writer) string {
 	for _, line := range []string{
 		"dev link cut" + atCenter, "user disable " + crew[0] + atCenter, "site status" + atSite, "dev link restore" + atCenter, "site list" + atCenter,
 	} {
-		fmt.Fprintf(&b, "  %s %s\n", os.Args[0], line)
+		fmt.Fprintf(&b, "  %s %s\n", programCommand(), line)
 	}
-	fmt.Fprintf(&b, "  kill -9 %-7d   # stops the site; to restart it, send SIGHUP to \"keystone dev\": kill -HUP %d\n", r.PID, os.Getpid())
+	if !machine.InContainer() {
+		fmt.Fprintf(&b, "  kill -9 %-7d   # stops the site; to restart it, send SIGHUP to \"keystone dev\": kill -HUP %d\n", r.PID, os.Getpid())
+	}
 	return b.String()
 }
