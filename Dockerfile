@@ -7,9 +7,11 @@
 
 FROM scratch AS base
 LABEL org.opencontainers.image.title=Keystone org.opencontainers.image.licenses=MIT
-# Without a shell, folders can only be copied. A new volume takes over their owner. Backups are verified in /tmp.
+# Without a shell, folders can only be copied. A new volume takes over their owner.
 COPY --chown=65532:65532 deploy/compose/data /data
-COPY --chown=65532:65532 deploy/compose/data /tmp
+# Backups are verified in /tmp, also under --user. Without BuildKit, only an archive can set a mode. This one has the empty folder:
+#   tar -cf deploy/compose/tmp.tar -b 1 -C / --no-recursion --mode 1777 --mtime @0 tmp
+ADD deploy/compose/tmp.tar /
 ENV KEYSTONE_DATA=/data KEYSTONE_HTTP=:8000 LOG_FORMAT=json
 # For a new cluster. A running one keeps its setting.
 ENV KEYSTONE_REGISTRATION=off
@@ -22,10 +24,11 @@ CMD ["serve"]
 
 FROM base AS prebuilt
 ARG PROGRAM=""
-COPY *LICENSE* /licenses/
+# The files keep their modes, which may admit only the owner.
+COPY --chown=65532:65532 *LICENSE* /licenses/
 # Without BuildKit, Docker runs this stage in every build, so it must pass without a program. LICENSE keeps each COPY from being empty.
-COPY LICENSE bi[n]/keystone /
-COPY ${PROGRAM:-LICENSE} /${PROGRAM:+keystone}
+COPY --chown=65532:65532 LICENSE bi[n]/keystone /
+COPY --chown=65532:65532 ${PROGRAM:-LICENSE} /${PROGRAM:+keystone}
 
 FROM docker.io/library/golang:1.26 AS build
 WORKDIR /src

@@ -15,6 +15,7 @@ trap 'chmod -R u+w "$work"; rm -rf "$work"' EXIT
 
 install -D -m 755 "$program" "$work/context/bin/keystone"
 install -D -m 644 deploy/compose/data/.keep "$work/context/deploy/compose/data/.keep"
+cp deploy/compose/tmp.tar "$work/context/deploy/compose"
 cp LICENSE "$work/context"
 deploy/licenses.sh > "$work/context/THIRD-PARTY-LICENSES"
 mkdir -p "$out"

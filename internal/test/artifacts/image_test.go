@@ -72,7 +72,7 @@ func TestPrebuiltProgramMayHaveAnyName(t *testing.T) {
 }
 
 func buildPrebuilt(t *testing.T, checkout string, flags ...string) {
-	for _, name := range []string{"Dockerfile", ".dockerignore", "LICENSE", "deploy/compose/data/.keep"} {
+	for _, name := range []string{"Dockerfile", ".dockerignore", "LICENSE", "deploy/compose/data/.keep", "deploy/compose/tmp.tar"} {
 		writeFile(t, checkout+"/"+name, readFile(t, "../../../"+name), 0o644)
 	}
 	args := append([]string{
