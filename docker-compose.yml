@@ -1,17 +1,16 @@
-# Three nodes on one machine.
+# Three nodes on one machine. Needs Docker Compose 2.24 or later. The manual is docs/start/containers.md.
 #
 #   docker compose up --detach --wait
-#   docker compose exec node-1 /keystone admin create --username ada --email ada@example.org
-#   docker compose exec -T node-1 /keystone recovery-kit create - --passphrase-file - < phrase > keystone.kit
-#   docker compose exec -T node-1 /keystone backup copy - > keystone.ksb       keep both files on another machine
+#   docker compose run --rm cli admin create --username ada --email ada@example.org
 #
 # The nodes answer on 127.0.0.1:8001, :8002 and :8003. A node that is stopped and replaced comes back with its volume; one
 # that has lost its volume as well gets the data from the other two.
 #
-#   docker compose -f docker-compose.yml -f deploy/compose/apply.yml up --detach      with clients and roles from ./apply/cluster.yaml
-#   docker compose -f docker-compose.yml -f deploy/compose/fastapi.yml up --detach    on port 8000, with the FastAPI service's .env
-#   docker compose --profile postgres up --detach           with a PostgreSQL for import and export; put its password in postgres.secret
-#   docker compose --profile monitoring up --detach         with Prometheus on :9090 and Grafana on :3000
+# Put your choices into ./.env, so that they apply in every terminal:
+#
+#   COMPOSE_FILE=docker-compose.yml:deploy/compose/apply.yml     adds overlays from that folder
+#   COMPOSE_PROFILES=monitoring     adds Prometheus on :9090 and Grafana on :3000
+#   COMPOSE_PROFILES=postgres       adds a PostgreSQL for import and export; put its password in postgres.secret
 name: keystone
 
 x-logging: &logging
@@ -38,7 +37,9 @@ x-environment: &environment
   KEYSTONE_DAILY_BACKUP_DIR: /data/node-backups
   # Otherwise each node would plan with half of the machine's memory.
   KEYSTONE_NODES_ON_MACHINE: "3"
-  # The ports below are published to this machine alone. For others: KEYSTONE_TLS_CERT and _KEY, or a proxy in front.
+  # A variable, because an overlay can't change one published port without dropping those of the other overlays.
+  KEYSTONE_HTTP: ":${INSIDE_PORT:-8000}"
+  # The ports below are published to this machine alone. For others: deploy/compose/https.yml, or a proxy in front.
   KEYSTONE_HTTP_INSECURE: "true"
   # A new cluster starts with these. Change a running one with keystone settings set.
   KEYSTONE_PUBLIC_URL: ${KEYSTONE_PUBLIC_URL:-http://localhost:8001}
@@ -57,21 +58,58 @@ services:
   node-1:
     <<: *node
     hostname: node-1
-    environment: {<<: *environment, KEYSTONE_NAME: node-1, KEYSTONE_CLUSTER: ":7400,node-1:7400", KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8001:8000"}
-    ports: ["127.0.0.1:8001:8000"]
+    environment:
+      <<: *environment
+      KEYSTONE_NAME: node-1
+      KEYSTONE_CLUSTER: ":7400,node-1:7400"
+      KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8001:${INSIDE_PORT:-8000}"
+    ports: ["127.0.0.1:8001:${INSIDE_PORT:-8000}"]
     volumes: ["node-1:/data", "secret:/run/secrets/keystone:ro"]
   node-2:
     <<: *node
     hostname: node-2
-    environment: {<<: *environment, KEYSTONE_NAME: node-2, KEYSTONE_CLUSTER: ":7400,node-2:7400", KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8002:8000"}
-    ports: ["127.0.0.1:8002:8000"]
+    environment:
+      <<: *environment
+      KEYSTONE_NAME: node-2
+      KEYSTONE_CLUSTER: ":7400,node-2:7400"
+      KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8002:${INSIDE_PORT:-8000}"
+    ports: ["127.0.0.1:8002:${INSIDE_PORT:-8000}"]
     volumes: ["node-2:/data", "secret:/run/secrets/keystone:ro"]
   node-3:
     <<: *node
     hostname: node-3
-    environment: {<<: *environment, KEYSTONE_NAME: node-3, KEYSTONE_CLUSTER: ":7400,node-3:7400", KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8003:8000"}
-    ports: ["127.0.0.1:8003:8000"]
+    environment:
+      <<: *environment
+      KEYSTONE_NAME: node-3
+      KEYSTONE_CLUSTER: ":7400,node-3:7400"
+      KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8003:${INSIDE_PORT:-8000}"
+    ports: ["127.0.0.1:8003:${INSIDE_PORT:-8000}"]
     volumes: ["node-3:/data", "secret:/run/secrets/keystone:ro"]
+
+  # Runs a command as if node-1 were installed on this machine: with your files, and this machine's localhost.
+  # deploy/compose/cli.sh calls it from any folder.
+  cli:
+    <<: *container
+    profiles: [cli]
+    command: [help]
+    network_mode: ${CLI_NETWORK:-host}
+    extra_hosts: ["host.docker.internal:host-gateway"]
+    # Only root can open both the node's socket and your private files.
+    user: "0:65532"
+    cap_add: [DAC_OVERRIDE, CHOWN, FOWNER]
+    healthcheck: {disable: true}
+    logging: {driver: none} # commands print secrets and backups
+    environment:
+      <<: *environment
+      KEYSTONE_NAME: node-1
+      KEYSTONE_CLUSTER: ":7400,node-1:7400"
+      # These come from your shell.
+      DATABASE_URL:
+      KEYSTONE_BACKUP_PASSPHRASE:
+      KEYSTONE_METRICS_TOKEN:
+      KEYSTONE_TOKEN:
+    working_dir: /work
+    volumes: ["node-1:/data", "secret:/run/secrets/keystone:ro", "${CLI_FOLDER:-.}:/work"]
 
   postgres:
     profiles: [postgres]

@@ -5,7 +5,7 @@
 #   deploy/stamp.sh VERSION FOLDER
 set -eu
 find "$2" -name Chart.yaml -exec sed -i -e "s/^version: .*/version: $1/" -e "s/^appVersion: .*/appVersion: \"$1\"/" {} +
-find "$2" \( -name keystone.yaml -o -name docker-compose.yml -o -name fastapi.yml \) -exec sed -i -E "s/(image: \"?keystone:)[^\"]*/\1$1/" {} +
+find "$2" \( -name keystone.yaml -o -name docker-compose.yml -o -path '*/deploy/compose/*.yml' \) -exec sed -i -E "s/(image: \"?keystone:)[^\"]*/\1$1/" {} +
 
 [ -d "$2/sdk" ] || exit 0
 cd "$2/sdk"

@@ -31,6 +31,11 @@ type finalError struct{ error }
 // Unwrap returns the error itself.
 func (e finalError) Unwrap() error { return e.error }
 
+// HasYielded tells whether [Source.Sync] returned the error because another continuous sync took over.
+func HasYielded(err error) bool {
+	return errors.Is(err, finalError{errElsewhere})
+}
+
 var errOtherMapping = errors.New("the last run had another mapping, and this one would give access that the other has denied. Give both the same --mapping")
 
 func (y *syncer) recovers() bool { return y.o.Reopen != nil && !y.o.UntilIdle }

@@ -31,6 +31,9 @@ const compareEvery = 30 * time.Second
 // reloadTime is how long a table may take to be filled again, without a polling sync deleting its users.
 const reloadTime = 10 * time.Minute
 
+// yieldedSyncIdles is set by the Compose service. Docker restarts it whatever its exit code, and a new sync takes over.
+const yieldedSyncIdles = "YIELDED_SYNC_IDLES"
+
 func syncCommand() *cobra.Command {
 	var run syncRun
 	cmd := sourceFlags(operator.Command(&cobra.Command{
@@ -209,6 +212,10 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 	warnOfUselessSessions(ctx, cmd.ErrOrStderr(), r.s.Options)
 	err = r.syncAsking(ctx, cmd, source, live)
 	show.last(err == nil)
+	if importer.HasYielded(err) && os.Getenv(yieldedSyncIdles) != "" {
+		live.say("Another sync has taken over. This one does nothing until you restart it.")
+		<-ctx.Done()
+	}
 	if (err == nil || errors.As(err, new(*importer.MassDeletionError))) && show.method() == importer.SyncLogical {
 		live.say("The sync has stopped, but the source database still has the replication slot " + r.s.Slot +
 			". While nothing reads from the slot, the database's write-ahead log keeps growing. Run keystone import sync again, or remove the slot with keystone import sync --drop.")

@@ -1,6 +1,5 @@
 # Has the nodes of docker-compose.yml apply ./apply/cluster.yaml at each start: see docs/run/configuration-files.md.
-#
-#   docker compose -f docker-compose.yml -f deploy/compose/apply.yml up --detach --wait
+# Add this file to COMPOSE_FILE in ./.env.
 #
 # The folder must be readable by user 65532. Secrets are files in it, or variables in ./apply.env, which only Compose reads.
 x-apply: &apply

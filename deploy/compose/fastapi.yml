@@ -1,11 +1,10 @@
 # Gives the nodes of docker-compose.yml the settings in the FastAPI service's ./.env, and its port 8000: see docs/move/fastapi.md.
-#
-#   docker compose -f docker-compose.yml -f deploy/compose/fastapi.yml up --detach --wait
+# Add this file to COMPOSE_FILE in ./.env.
 #
 # While the old service still has the port, set PUBLISH_PORT to another one. PUBLISH_ON=0.0.0.0 lets other machines in, without TLS.
 x-node: &node
   depends_on: {settings: {condition: service_completed_successfully}}
-  environment:
+  environment: &environment
     KEYSTONE_CONFIG: /settings/keystone.yaml
     KEYSTONE_PUBLIC_URL: ${KEYSTONE_PUBLIC_URL:-http://localhost:8000}
     # Empty, so that the image's values don't override the file.
@@ -35,8 +34,36 @@ services:
 
   node-1:
     <<: *node
-    ports: ["${PUBLISH_ON:-127.0.0.1}:${PUBLISH_PORT:-8000}:8000"]
+    ports: ["${PUBLISH_ON:-127.0.0.1}:${PUBLISH_PORT:-8000}:${INSIDE_PORT:-8000}"]
   node-2: *node
   node-3: *node
+
+  cli:
+    environment:
+      <<: *environment
+      DATABASE_URL: "" # the converted one counts, because Compose would change a password with a $ in it
+    volumes: ["settings:/settings:ro"]
+
+  # Follows the old database until the switch. It has no depends_on, so that starting it never recreates the nodes.
+  sync:
+    image: keystone:0.9.0
+    pull_policy: never
+    profiles: [sync]
+    command: [import, sync, --sessions]
+    restart: unless-stopped
+    network_mode: ${CLI_NETWORK:-host}
+    extra_hosts: ["host.docker.internal:host-gateway"]
+    environment:
+      KEYSTONE_CONFIG: /settings/keystone.yaml
+      # Docker would restart a sync that has yielded to another one, and it would take the work back.
+      YIELDED_SYNC_IDLES: "1"
+    volumes: ["node-1:/data", "settings:/settings:ro"]
+    healthcheck: {disable: true}
+    logging:
+      driver: json-file
+      options: {max-size: 10m, max-file: "5"}
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
 
 volumes: {settings: {}}

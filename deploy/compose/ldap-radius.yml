@@ -1,6 +1,5 @@
 # Has the nodes of docker-compose.yml answer LDAP and RADIUS: see docs/reference/ldap-and-radius.md.
-#
-#   KEYSTONE_LISTENER_HOSTS=auth.example.com docker compose -f docker-compose.yml -f deploy/compose/ldap-radius.yml up --detach --wait
+# Add this file to COMPOSE_FILE in ./.env, and set KEYSTONE_LISTENER_HOSTS there.
 #
 # node-1 gets the standard ports, and the others get them plus 10000 and 20000. Other machines can reach all of these. To limit that, set
 # PUBLISH_ON to one address of this machine.
@@ -25,7 +24,7 @@ services:
       - "${PUBLISH_ON:-0.0.0.0}:2083:2083"
   node-2:
     <<: *listeners
-    environment: {<<: *environment, KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8002:8000,10389:389,10636:636,11812:1812,11813:1813,12083:2083"}
+    environment: {<<: *environment, KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8002:${INSIDE_PORT:-8000},10389:389,10636:636,11812:1812,11813:1813,12083:2083"}
     ports:
       - "${PUBLISH_ON:-0.0.0.0}:10389:389"
       - "${PUBLISH_ON:-0.0.0.0}:10636:636"
@@ -34,7 +33,7 @@ services:
       - "${PUBLISH_ON:-0.0.0.0}:12083:2083"
   node-3:
     <<: *listeners
-    environment: {<<: *environment, KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8003:8000,20389:389,20636:636,21812:1812,21813:1813,22083:2083"}
+    environment: {<<: *environment, KEYSTONE_PUBLISHED_PORTS: "127.0.0.1:8003:${INSIDE_PORT:-8000},20389:389,20636:636,21812:1812,21813:1813,22083:2083"}
     ports:
       - "${PUBLISH_ON:-0.0.0.0}:20389:389"
       - "${PUBLISH_ON:-0.0.0.0}:20636:636"

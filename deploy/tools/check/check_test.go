@@ -86,6 +86,11 @@ func TestManifests(t *testing.T) {
 // compose reads the file as docker compose config does, with everything that can be switched on.
 func compose(t *testing.T, texts ...string) (*types.Project, error) {
 	t.Helper()
+	return composeWithEnv(t, nil, texts...)
+}
+
+func composeWithEnv(t *testing.T, env types.Mapping, texts ...string) (*types.Project, error) {
+	t.Helper()
 	var files []types.ConfigFile
 	for _, text := range texts {
 		files = append(files, types.ConfigFile{Filename: "docker-compose.yml", Content: []byte(text)})
@@ -93,6 +98,7 @@ func compose(t *testing.T, texts ...string) (*types.Project, error) {
 	return loader.LoadWithContext(t.Context(), types.ConfigDetails{
 		WorkingDir:  "../../..",
 		ConfigFiles: files,
+		Environment: env,
 	}, func(o *loader.Options) { o.Profiles = []string{"*"} })
 }
 
@@ -102,11 +108,11 @@ func TestCompose(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if names := project.ServiceNames(); len(names) != 7 {
-		t.Errorf("the services are %v, want 7", names)
+	if names := project.ServiceNames(); len(names) != 8 {
+		t.Errorf("the services are %v, want 8", names)
 	}
 	for name, service := range project.Services {
-		if service.Logging == nil || service.Logging.Options["max-size"] == "" {
+		if service.Logging == nil || (service.Logging.Driver != "none" && service.Logging.Options["max-size"] == "") {
 			t.Errorf("the log of %s can fill the disk", name)
 		}
 		if strings.HasPrefix(name, "node-") && (!service.ReadOnly || len(service.DependsOn) != 1 || len(service.Volumes) != 2 || !service.Volumes[1].ReadOnly) {
@@ -147,6 +153,28 @@ func TestComposeTellsNodesTheirPorts(t *testing.T) {
 		for _, port := range service.Ports {
 			if inside := strconv.Itoa(int(port.Target)); inside != port.Published && !strings.Contains(told, port.Published+":"+inside) {
 				t.Errorf("%s publishes %s as %s, but is told %s", name, inside, port.Published, told)
+			}
+		}
+	}
+}
+
+func TestComposeHTTPSKeepsOtherOverlaysPorts(t *testing.T) {
+	env := types.Mapping{"PUBLIC_HOST": "auth.example.com", "INSIDE_PORT": "443"}
+	base := read(t, "../../../docker-compose.yml")
+	https := read(t, "../../compose/https.yml")
+
+	for name, want := range map[string]int{"applications": 3, "apply": 2, "certificate": 2, "fastapi": 3, "ldap-radius": 7} {
+		other := read(t, "../../compose/"+name+".yml")
+		for _, files := range [][]string{{base, https, other}, {base, other, https}} {
+			project, err := composeWithEnv(t, env, files...)
+			if err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+
+			ports := project.Services["node-1"].Ports
+			leadsNowhere := slices.ContainsFunc(ports, func(p types.ServicePortConfig) bool { return p.Target == 8000 })
+			if len(ports) != want || leadsNowhere {
+				t.Errorf("with %s, node-1 publishes %v", name, ports)
 			}
 		}
 	}
