@@ -16,12 +16,14 @@ PACKAGES ?= $(shell echo $$(($(PROCESSORS) + 1)))
 # How many people `make bench-import` moves.
 MIGRATION_USERS ?= 1000000
 # The release that `make bench-release` compares with, and that `make check-machine` upgrades from.
-BASELINE ?= 0.7.0
+BASELINE ?= $(shell awk 'END { print $$1 }' internal/test/release/releases.txt)
 
 # What is shipped is static; only the race detector wants cgo.
 export CGO_ENABLED := 0
 # One set of flags for the program and the tests, so that each package is compiled once. Debugging information would only be stripped again.
 export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
+# The compiler and the linker collect garbage only near 1 GiB, which saves a sixth of their time. Tests and nodes are not affected.
+GOFLAGS += '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 export PATH := $(PATH):$(shell internal/test/need/tools.sh)/bin
 
 # Where the race detector is used, it watches all of Keystone's code, but not these libraries.
@@ -56,23 +58,209 @@ IN_ONE_PROCESS = $(shell go list -e -tags $(TAGS) ./internal/test/testcluster/..
 # `make test` leaves these folders of internal/test out. In all other packages, need.FullRun skips the slow tests.
 SLOW_SUITES := accessmodel compat corruption crash history hosts ldap procedures proxies simulation sites tokens \
 	$(addprefix testcluster/,admission browsers operation services)
-QUICK        = $(filter-out $(addprefix %/internal/test/,$(SLOW_SUITES)),$(shell go list -e -tags $(TAGS) ./fsm ./httpapi ./...))
+# These packages have only slow tests or benchmarks, so `make test` would link them in vain.
+ONLY_SLOW   := $(SLOW_SUITES:%=internal/test/%) $(addprefix bench/,callers compact failover ldap radius shift tokens) \
+	cmd/keystone/internal/sshcmd internal/manage/apply internal/node/compaction
+QUICK        = $(filter-out $(addprefix %/,$(ONLY_SLOW)),$(shell go list -e -tags $(TAGS) ./fsm ./httpapi ./...))
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
-SLOW         = $(filter-out $(shell go list $(ON_DISK)),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(SLOW_SUITES:%=./internal/test/%)))
+SLOW         = $(filter-out $(shell go list $(ON_DISK)),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(ONLY_SLOW:%=./%)))
 RACE_WHOLE  := ./cluster ./internal/test/history ./internal/node/compaction
-RACE_QUICK   = $(filter-out $(shell go list $(SEQUENTIAL) $(RACE_WHOLE)),$(filter $(shell go list ./httpapi $$($(SUITES) concurrent)),$(QUICK)))
+# For each change, the race detector watches the quick tests of the concurrent packages that requests pass through.
+REQUEST_PATH := $(patsubst %,./%/...,client store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
+RACE_QUICK   = $(filter-out $(shell go list ./httpapi $(SEQUENTIAL)),$(filter $(shell go list $(REQUEST_PATH)),$(shell go list $$($(SUITES) concurrent))))
 
 .DEFAULT_GOAL := help
-.PHONY: help run build package image bundle release manifests check test test-all test-slow test-disk test-race test-race-all vulnerabilities check-types check-artifacts check-machine check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz simulate procedures torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
 
-help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+##@ Every day
+.PHONY: run build test lint check
 
 run: build ## Build, then start three nodes on this machine; options go into ARGS="--port 9000"
 	@exec ./bin/keystone dev $(ARGS)
 
 build: need-go ## Build the static binary bin/keystone
 	go build -tags $(TAGS) -ldflags '$(LDFLAGS)' -o bin/keystone ./cmd/keystone
+
+# Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
+test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
+test test-all test-slow test-disk test-releases lint: export GOGC ?= 300
+test: need-go ## Run the quick tests, which need only Go; one package with ONLY=./store
+	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(or $(ONLY),$(QUICK)) $(ARGS)
+	@echo "Left out: tests that start a cluster, a database or another program, and these suites in internal/test:"
+	@echo "  $(SLOW_SUITES)"
+	@echo "make test-all runs them too."
+
+lint: need-go ## Run the linters, which also check the formatting
+	$(LINT) run ./...
+	go tool -modfile=tools.mod templ generate -path web/pages -check
+	go tool -modfile=tools.mod templ generate -path internal/ops/demo -check
+
+# With REQUIRE_TOOLS, a test fails where it would skip for a missing program.
+check: export REQUIRE_TOOLS := 1
+check: ## Everything that CI runs, with the time of each stage; needs root on Linux
+	@MAKE='$(MAKE_COMMAND)' internal/test/check.sh change
+
+##@ Format and generate
+.PHONY: fmt docs pages api-types console screenshots manifests
+
+fmt: need-go ## Format the code
+	$(LINT) fmt ./...
+
+docs: need-go ## Write the pages of docs that are made from the code
+	$(GO_TEST) ./cmd/keystone -run 'TestPageOf' -update
+	@docs/words.sh
+
+pages: need-go ## Generate the Go code of the hosted pages and the demo application from their .templ files
+	go tool -modfile=tools.mod templ fmt web/pages internal/ops/demo
+	go tool -modfile=tools.mod templ generate -path web/pages
+	go tool -modfile=tools.mod templ generate -path internal/ops/demo
+
+# The types of the API come from the program, so this finds a screen that asks for what the API does not have.
+api-types: build need-node
+	bin/keystone openapi > bin/openapi.json
+	npm ci --silent --no-audit --no-fund --prefix web/console
+	cd web/console && npx openapi-typescript ../../bin/openapi.json -o src/api/schema.d.ts >/dev/null
+
+console: api-types ## Build the administration console, which is committed in web/built; needs Node.js
+	npm run --silent --prefix web/console build
+	$(GO_TEST) -count=1 -run TestConsoleIsBuilt ./web -update
+
+screenshots: ## Make the pictures of the console for README and docs; needs Node.js
+	@$(MAKE) --no-print-directory check-console ARGS="--pictures docs/images"
+
+manifests: ## Write deploy/kubernetes from the chart
+	@$(NEED) helm
+	helm template keystone deploy/helm/keystone > deploy/kubernetes/keystone.yaml
+
+##@ Stages of make check
+.PHONY: test-slow test-disk test-race check-types check-deploy check-login check-pages check-console check-artifacts check-sdks
+
+test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of test-disk
+	@passed=$$($(SUITES) passed "$(TEST_LOGS)") && $(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m -skip "$$passed" $(SLOW)
+
+test-disk: need-go need-postgres ## Run the tests of crashes and storage on a real disk
+	@$(STAGE_TEST) -p 1 -timeout 40m $(ON_DISK)
+
+test-race: need-cc need-postgres need-slapd ## Run the tests of the request path and the cluster, and those in internal/test/race.txt, with the race detector
+	@pattern=$$($(SUITES) race-pattern) && $(RACE_TEST) -p $(PACKAGES) -timeout 30m -run "$$pattern" $$($(SUITES) race-folders)
+	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m $(RACE_WHOLE)
+	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
+
+check-types: api-types ## Check the console against the types of today's API, and lint it; needs Node.js
+	cd web/console && npx tsc --noEmit && npx oxlint --deny-warnings src
+
+check-deploy: need-go ## Hold manifests and compose file against the types of Kubernetes and Compose, offline
+	go test -C deploy/tools -count=1 ./...
+	cd deploy/tools && go tool -modfile=../../tools.mod golangci-lint run --config ../../.golangci.yml ./...
+
+check-login: build ## Sign in to three apps of the guides for developers with Chromium, unless this machine is offline
+	internal/test/interop/check.sh bin/keystone
+
+check-pages: need-go need-browser ## Look at the hosted pages with Chromium: accessibility, policy and width; needs Node.js
+	@rm -rf bin/pages && mkdir -p bin/pages
+	$(GO_TEST) -count=1 -run TestIDs ./web/pages -args -out $(CURDIR)/bin/pages
+	node web/pages/check/check.js bin/pages $(ARGS)
+
+check-console: build need-browser ## Use the console with Chromium as administrators do; needs Node.js
+	node web/pages/check/console.js bin/keystone $(ARGS)
+	$(if $(ARGS),,node web/pages/check/trial.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/firstweek.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/languages.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/delegation.js bin/keystone)
+	$(if $(ARGS),,@$(NEED) ldapsearch openssl slapd)
+	$(if $(ARGS),,node web/pages/check/helpdesk.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
+
+check-artifacts: image ## Run three nodes each from tarball, packages, Compose file and chart; needs root on Linux
+	@$(NEED) certutil chromedriver dpkg-deb helm ip keepalived rpm
+	go build -C deploy/tools -o ../../bin/ github.com/goreleaser/nfpm/v2/cmd/nfpm
+	NFPM=bin/nfpm deploy/package.sh $(VERSION) bin/dist
+	$(STAGE_TEST) -tags $(TAGS),artifacts -count=1 ./internal/test/artifacts -dist '$(CURDIR)/bin/dist' -release $(VERSION)
+
+check-sdks: build need-node ## Lint, build and test the SDKs, and run the guides for checking tokens; needs Swift 6, or root on Debian
+	@$(NEED) git jar jq mvn openssl python3 venv
+	sdk/js/check.sh bin/keystone
+	sdk/python/check.sh bin/keystone
+	sdk/java/check.sh bin/keystone
+	sdk/services/check.sh bin/keystone
+	NO_KEY_ROTATION=1 internal/test/interop/run.sh bin/keystone check-tokens
+	sdk/scenarios/check.sh bin/keystone
+
+##@ More tests
+.PHONY: test-all interop simulate procedures fuzz torture openapi-lint check-machine
+
+test-all: need-go need-postgres need-slapd ## Run the slow Go tests too, or ONLY=./cmd/keystone; installs PostgreSQL and OpenLDAP if they are missing
+	$(IN_MEMORY) $(GO_TEST) -p $(PACKAGES) -timeout 70m $(or $(ONLY),$(SUITE)) $(ARGS)
+
+interop: build ## Run the guides for developers with the real libraries, which are downloaded; some of them with ONLY=express,go
+	nice internal/test/interop/run.sh bin/keystone $(ONLY)
+
+simulate: need-go ## Run whole clusters through random faults in virtual time: SEEDS (300) runs, from SEED (1) on
+	$(IN_MEMORY) $(GO_TEST) -count=1 -timeout 0 -run TestSeeds ./internal/test/simulation -seed $(or $(SEED),1) -seeds $(or $(SEEDS),300)
+
+procedures: need-go ## Run every ordered pair of the manual's procedures on real processes: PARALLEL (6) sequences at once, with SEED (1)
+	$(IN_MEMORY) $(GO_TEST) -count=1 -timeout 0 -v -parallel $(or $(PARALLEL),6) -run TestSequences ./internal/test/procedures -pairs -seed $(or $(SEED),1)
+
+fuzz: need-go ## Run every fuzz target for FUZZTIME (30s)
+	@set -e; grep -rno --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' . \
+	  | sed -E 's|^(.*)/[^/]*:[0-9]+:func (.*)$$|\1 \2|' \
+	  | while read -r folder target; do \
+	      echo "fuzzing $$target in $$folder for $(FUZZTIME)"; \
+	      go test -tags $(TAGS) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$$folder"; \
+	    done
+
+torture: need-go need-cc need-postgres ## Run the long versions of the tests, then every fuzz target for five minutes (hours)
+	KEYSTONE_TORTURE=1 OLDER_RELEASES=1 $(RACE_TEST) -timeout 4h -count=1 -skip $(COST_TESTS) ./...
+	@$(MAKE) --no-print-directory check-deploy fuzz FUZZTIME=5m
+
+openapi-lint: need-go ## Lint the OpenAPI document with Redocly and Spectral, which npx fetches at pinned versions
+	@command -v npx >/dev/null || { echo "npx is missing: install Node.js 20.19 or later from https://nodejs.org." >&2; exit 1; }
+	@mkdir -p bin
+	go run -tags $(TAGS) ./cmd/keystone openapi > bin/openapi.json
+	npx --yes @redocly/cli@2.77.0 lint --config redocly.yaml bin/openapi.json
+	npx --yes -p @stoplight/spectral-cli@6.16.3 spectral lint --fail-severity=hint -r .spectral.yaml bin/openapi.json
+
+check-machine: bundle ## Install, upgrade and reboot the package in a Debian guest under qemu; needs root on Debian for amd64
+	@$(NEED) mke2fs mmdebstrap qemu-system-x86_64 xzcat
+	internal/test/machine/guest.sh bin/guest
+	OLDER_RELEASES=1 go test -vet=off -tags $(TAGS),machine -count=1 -timeout 90m -v ./internal/test/machine -image '$(CURDIR)/bin/guest' \
+	  -bundle '$(CURDIR)/bin/dist/keystone-$(VERSION)-bundle.tar.gz' -baseline $(BASELINE)
+
+##@ Before a release
+.PHONY: check-release test-without-root test-releases check-darwin check-routines test-race-all check-containers vulnerabilities
+
+check-release: export REQUIRE_TOOLS := 1
+check-release: ## What a release needs beyond make check: the next five targets; needs root on Debian
+	@MAKE='$(MAKE_COMMAND)' internal/test/check.sh release
+
+# In a user namespace, root gets another ID and loses its capabilities, but keeps its build cache.
+test-without-root: ## Run the quick tests as an ordinary user
+	@$(if $(filter 0,$(shell id -u)),unshare --map-user=1000 --map-group=1000) $(MAKE) --no-print-directory test ARGS=-count=1
+
+test-releases: export REQUIRE_TOOLS := 1
+test-releases: export OLDER_RELEASES := 1
+test-releases: need-tools check-artifacts ## Run the suites that use earlier releases, also those before the last one
+	@folders=$$($(SUITES) releases) && $(STAGE_TEST) -p $(PROCESSORS) -timeout 90m $$folders
+
+check-darwin: need-go ## Type-check the code and its tests for macOS
+	GOOS=darwin GOARCH=arm64 go vet -tags $(TAGS) -buildtag ./...
+
+check-routines: need-go need-postgres need-slapd ## Run the last release's scripts and story with today's program
+	$(IN_MEMORY) internal/test/release/routines.sh --accepted $(ARGS)
+
+test-race-all: need-cc need-postgres need-slapd ## Run nearly all Go tests with the race detector (an hour)
+	@$(RACE_TEST) -p $(PROCESSORS) -timeout 70m -skip $(TABLE_TESTS) $(IN_ONE_PROCESS)
+	@$(RACE_TEST) -p $(PACKAGES) -timeout 70m -skip $(TABLE_TESTS)'|'$(COST_TESTS) $(filter-out $(IN_ONE_PROCESS),$(CONCURRENT))
+
+check-containers: need-engine image ## Follow the Compose page on CHECK_DOCKER_HOST, and the Kubernetes page on CHECK_KUBE_CONTEXT
+	go test -vet=off -tags $(TAGS),containers -count=1 -timeout 60m -v ./internal/test/containers \
+	  -dist '$(CURDIR)/bin/dist' -release $(VERSION) $(ARGS)
+
+vulnerabilities: need-go ## Look for known vulnerabilities in the code that the program calls; needs the internet
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -tags $(TAGS) ./cmd/keystone
+
+##@ Packages
+.PHONY: package image sdks docs-site bundle release
 
 package: build ## Make a tarball and a Debian package in bin/dist
 	deploy/package.sh $(VERSION) bin/dist
@@ -81,11 +269,15 @@ image: build ## Make the container image as a file in bin/dist, with buildah
 	@$(NEED) buildah
 	deploy/image.sh $(VERSION) bin/dist
 
-.PHONY: sdks
 sdks: need-node ## Pack the SDKs for Python, JavaScript and Java in bin/sdks
 	@$(NEED) jar mvn python3 venv
 	rm -rf bin/sdks
 	deploy/sdks.sh $(VERSION) bin/sdks
+
+docs-site: build ## Write the documentation as web pages to bin/docs, which need no server
+	@rm -rf bin/docs
+	./bin/keystone docs bin/docs
+	@echo "Open bin/docs/index.html in a browser."
 
 # One after the other, so that a small machine can do it. Without the stamp of version control, which depends on how the source was fetched.
 bundle: build sdks ## Make one signed tarball in bin/dist with everything that a site without internet needs
@@ -108,90 +300,13 @@ release: build ## Make all files of a release in bin/release, signed
 	go build -C deploy/tools -o ../../bin/ github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod github.com/goreleaser/nfpm/v2/cmd/nfpm ./zip
 	deploy/release.sh $(VERSION) bin/release
 
-manifests: ## Write deploy/kubernetes from the chart
-	@$(NEED) helm
-	helm template keystone deploy/helm/keystone > deploy/kubernetes/keystone.yaml
-
-# With REQUIRE_TOOLS, a test fails where it would skip for a missing program.
-check: export REQUIRE_TOOLS := 1
-check: ## Everything that CI runs, with the time of each stage; needs root on Linux
-	@MAKE='$(MAKE_COMMAND)' internal/test/check.sh
-
-# Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
-test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
-test test-all test-slow test-disk lint: export GOGC ?= 300
-test: need-go ## Run the quick tests, which need only Go
-	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(QUICK)
-	@echo "Left out: tests that start a cluster, a database or another program, and these suites in internal/test:"
-	@echo "  $(SLOW_SUITES)"
-	@echo "make test-all runs them too."
-
-test-all: need-go need-postgres need-slapd ## Run all Go tests; installs PostgreSQL and OpenLDAP if they are missing
-	$(IN_MEMORY) $(GO_TEST) -p $(PACKAGES) -timeout 70m $(SUITE)
-
-test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of test-disk
-	@passed=$$($(SUITES) passed "$(TEST_LOGS)") && $(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m -skip "$$passed" $(SLOW)
-
-test-disk: need-go need-postgres ## Run the tests of crashes and storage on a real disk
-	@$(STAGE_TEST) -p 1 -timeout 40m $(ON_DISK)
-
-test-race: need-cc need-postgres need-slapd ## Run the tests of concurrent code, and those in internal/test/race.txt, with the race detector
-	@pattern=$$($(SUITES) race-pattern) && $(RACE_TEST) -p $(PACKAGES) -timeout 30m -run "$$pattern" $$($(SUITES) race-folders)
-	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m $(RACE_WHOLE)
-	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
-
-# Fills Go's build cache for test-race, without linking or running anything.
-.PHONY: compile-race
-compile-race: need-cc
-	@CGO_ENABLED=1 go list -export -test -tags $(TAGS) $(RACE_FLAGS) $$($(SUITES) race-folders) $(RACE_WHOLE) $(RACE_QUICK) >/dev/null
-
-test-race-all: need-cc need-postgres need-slapd ## Run nearly all Go tests with the race detector, before a release (an hour)
-	@$(RACE_TEST) -p $(PROCESSORS) -timeout 70m -skip $(TABLE_TESTS) $(IN_ONE_PROCESS)
-	@$(RACE_TEST) -p $(PACKAGES) -timeout 70m -skip $(TABLE_TESTS)'|'$(COST_TESTS) $(filter-out $(IN_ONE_PROCESS),$(CONCURRENT))
-
-.PHONY: check-darwin
-check-darwin: need-go ## Type-check the code and its tests for macOS, before a release
-	GOOS=darwin GOARCH=arm64 go vet -tags $(TAGS) -buildtag ./...
-
-vulnerabilities: need-go ## Look for known vulnerabilities in the code that the program calls, before a release; needs the internet
-	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -tags $(TAGS) ./cmd/keystone
-
-check-artifacts: image ## Run three nodes each from tarball, packages, Compose file and chart; needs root on Linux
-	@$(NEED) certutil chromedriver dpkg-deb helm ip keepalived rpm
-	go build -C deploy/tools -o ../../bin/ github.com/goreleaser/nfpm/v2/cmd/nfpm
-	NFPM=bin/nfpm deploy/package.sh $(VERSION) bin/dist
-	go test -vet=off -tags $(TAGS),artifacts -count=1 ./internal/test/artifacts -dist '$(CURDIR)/bin/dist' -release $(VERSION)
-
-check-machine: bundle ## Install, upgrade and reboot the package in a Debian guest under qemu; needs root on Debian for amd64
-	@$(NEED) mke2fs mmdebstrap qemu-system-x86_64 xzcat
-	internal/test/machine/guest.sh bin/guest
-	go test -vet=off -tags $(TAGS),machine -count=1 -timeout 90m -v ./internal/test/machine -image '$(CURDIR)/bin/guest' \
-	  -bundle '$(CURDIR)/bin/dist/keystone-$(VERSION)-bundle.tar.gz' -baseline $(BASELINE)
-
-check-deploy: need-go ## Hold manifests and compose file against the types of Kubernetes and Compose, offline
-	go test -C deploy/tools -count=1 ./...
-	cd deploy/tools && go tool -modfile=../../tools.mod golangci-lint run --config ../../.golangci.yml ./...
-
-check-login: build ## Sign in to three apps of the guides for developers with Chromium, unless this machine is offline
-	internal/test/interop/check.sh bin/keystone
-
-check-sdks: build need-node ## Lint, build and test the SDKs, and run the guides for checking tokens; needs Swift 6, or root on Debian
-	@$(NEED) git jar jq mvn openssl python3 venv
-	sdk/js/check.sh bin/keystone
-	sdk/python/check.sh bin/keystone
-	sdk/java/check.sh bin/keystone
-	sdk/services/check.sh bin/keystone
-	NO_KEY_ROTATION=1 internal/test/interop/run.sh bin/keystone check-tokens
-	sdk/scenarios/check.sh bin/keystone
-
-interop: build ## Run the guides for developers with the real libraries, which are downloaded; some of them with ONLY=express,go
-	nice internal/test/interop/run.sh bin/keystone $(ONLY)
+##@ Benchmarks
+.PHONY: bench bench-all bench-limits bench-callers bench-tokens bench-shift bench-failover bench-compact bench-ldap bench-radius bench-release bench-import bench-table
 
 bench: build ## Measure token checks, cookies, service tokens and refreshes in about a minute; needs only Go
 	@echo "Measuring takes about a minute, after the benchmark is compiled."
 	@BENCH_PROGRAM='$(CURDIR)/bin/keystone' $(GO_TEST) -count=1 -run '^$$' -bench Overview -benchtime 1x ./bench/tokens
 
-.PHONY: bench-all bench-limits
 bench-all: ## Run all benchmarks (about two hours); needs root on Debian, to install the programs that they compare with
 	@$(MAKE) --jobs=1 --keep-going $(addprefix bench-,limits tokens shift failover compact callers ldap radius release import)
 
@@ -210,21 +325,17 @@ bench-callers: build need-node ## Measure token checks under a cache lease in ea
 	npm ci --prefix sdk/js
 	$(call BENCH_ROWS,callers)
 
-.PHONY: bench-tokens
 bench-tokens: build ## Measure how three nodes issue and check the tokens of 100,000 people
 	@$(NEED) strace
 	$(call BENCH_ROWS,tokens)
 
-.PHONY: bench-shift
 bench-shift: build ## Measure three nodes under overload; BENCH_ARGS="-short -crowd 12 -sessions 1000 -window 2s -connections 24" is a small run
 	$(call BENCH_ROWS,shift)
 
-.PHONY: bench-failover
 bench-failover: build ## Measure what callers notice when the leader dies; BENCH_ARGS="-runs 3" is a small run
 	@$(NEED) nginx
 	$(call BENCH_ROWS,failover)
 
-.PHONY: bench-compact
 bench-compact: build ## Measure a compaction of a million users under load; BENCH_ARGS="-crowd 20000" sets another size
 	$(call BENCH_ROWS,compact)
 
@@ -251,84 +362,12 @@ bench-import: need-go need-postgres ## Measure how imports scale, and the import
 bench-table: need-go ## Put the rows that make bench-all has measured into bench/README.md, docs/performance.md and the README
 	$(GO_TEST) -count=1 -run TestPageOfPerformance ./bench/limits -update -reports '$(CURDIR)/bin/bench'
 
-lint: need-go ## Run the linters, which also check the formatting
-	$(LINT) run ./...
-	go tool -modfile=tools.mod templ generate -path web/pages -check
-	go tool -modfile=tools.mod templ generate -path internal/ops/demo -check
+##@ Tools
+.PHONY: help clean need-go need-cc need-engine need-postgres need-slapd need-node need-browser need-tools
 
-fmt: need-go ## Format the code
-	$(LINT) fmt ./...
-
-pages: need-go ## Generate the Go code of the hosted pages and the demo application from their .templ files
-	go tool -modfile=tools.mod templ fmt web/pages internal/ops/demo
-	go tool -modfile=tools.mod templ generate -path web/pages
-	go tool -modfile=tools.mod templ generate -path internal/ops/demo
-
-check-pages: need-go need-browser ## Look at the hosted pages with Chromium: accessibility, policy and width; needs Node.js
-	@rm -rf bin/pages && mkdir -p bin/pages
-	$(GO_TEST) -count=1 -run TestIDs ./web/pages -args -out $(CURDIR)/bin/pages
-	node web/pages/check/check.js bin/pages $(ARGS)
-
-# The types of the API come from the program, so this finds a screen that asks for what the API does not have.
-api-types: build need-node
-	bin/keystone openapi > bin/openapi.json
-	npm ci --silent --no-audit --no-fund --prefix web/console
-	cd web/console && npx openapi-typescript ../../bin/openapi.json -o src/api/schema.d.ts >/dev/null
-
-check-types: api-types ## Check the console against the types of today's API, and lint it; needs Node.js
-	cd web/console && npx tsc --noEmit && npx oxlint --deny-warnings src
-
-console: api-types ## Build the administration console, which is committed in web/built; needs Node.js
-	npm run --silent --prefix web/console build
-	$(GO_TEST) -count=1 -run TestConsoleIsBuilt ./web -update
-
-check-console: build need-browser ## Use the console with Chromium as administrators do; needs Node.js
-	node web/pages/check/console.js bin/keystone $(ARGS)
-	$(if $(ARGS),,node web/pages/check/trial.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/firstweek.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/languages.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/delegation.js bin/keystone)
-	$(if $(ARGS),,@$(NEED) ldapsearch openssl slapd)
-	$(if $(ARGS),,node web/pages/check/helpdesk.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
-
-screenshots: ## Make the pictures of the console for README and docs; needs Node.js
-	@$(MAKE) --no-print-directory check-console ARGS="--pictures docs/images"
-
-docs: need-go ## Write the pages of docs that are made from the code
-	$(GO_TEST) ./cmd/keystone -run 'TestPageOf' -update
-	@docs/words.sh
-
-docs-site: build ## Write the documentation as web pages to bin/docs, which need no server
-	@rm -rf bin/docs
-	./bin/keystone docs bin/docs
-	@echo "Open bin/docs/index.html in a browser."
-
-fuzz: need-go ## Run every fuzz target for FUZZTIME (30s)
-	@set -e; grep -rno --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' . \
-	  | sed -E 's|^(.*)/[^/]*:[0-9]+:func (.*)$$|\1 \2|' \
-	  | while read -r folder target; do \
-	      echo "fuzzing $$target in $$folder for $(FUZZTIME)"; \
-	      go test -tags $(TAGS) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$$folder"; \
-	    done
-
-simulate: need-go ## Run whole clusters through random faults in virtual time: SEEDS (300) runs, from SEED (1) on
-	$(IN_MEMORY) $(GO_TEST) -count=1 -timeout 0 -run TestSeeds ./internal/test/simulation -seed $(or $(SEED),1) -seeds $(or $(SEEDS),300)
-
-procedures: need-go ## Run every ordered pair of the manual's procedures on real processes: PARALLEL (6) sequences at once, with SEED (1)
-	$(IN_MEMORY) $(GO_TEST) -count=1 -timeout 0 -v -parallel $(or $(PARALLEL),6) -run TestSequences ./internal/test/procedures -pairs -seed $(or $(SEED),1)
-
-torture: need-go need-cc need-postgres ## Run the long versions of the tests, then every fuzz target for five minutes (hours)
-	KEYSTONE_TORTURE=1 $(RACE_TEST) -timeout 4h -count=1 -skip $(COST_TESTS) ./...
-	@$(MAKE) --no-print-directory check-deploy fuzz FUZZTIME=5m
-
-openapi-lint: need-go ## Lint the OpenAPI document with Redocly and Spectral, which npx fetches at pinned versions
-	@command -v npx >/dev/null || { echo "npx is missing: install Node.js 20.19 or later from https://nodejs.org." >&2; exit 1; }
-	@mkdir -p bin
-	go run -tags $(TAGS) ./cmd/keystone openapi > bin/openapi.json
-	npx --yes @redocly/cli@2.77.0 lint --config redocly.yaml bin/openapi.json
-	npx --yes -p @stoplight/spectral-cli@6.16.3 spectral lint --fail-severity=hint -r .spectral.yaml bin/openapi.json
+help: ## List the targets
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
+	  /^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 clean: ## Remove what was built
 	rm -rf bin coverage.out
@@ -347,6 +386,10 @@ need-go:
 need-cc: need-go
 	@command -v "$$(go env CC)" >/dev/null || { \
 	  echo "A C compiler is missing, which the race detector needs: install gcc or clang, or run make test, which needs none." >&2; exit 1; }
+
+need-engine:
+	@[ -n "$$CHECK_DOCKER_HOST$$CHECK_KUBE_CONTEXT" ] || { \
+	  echo "Name a Docker engine in CHECK_DOCKER_HOST, such as unix:///var/run/docker.sock, or a kubectl context in CHECK_KUBE_CONTEXT." >&2; exit 1; }
 
 need-postgres: ## Install the PostgreSQL server that the tests use, unless there is one
 	@sh internal/test/testpostgres/install.sh

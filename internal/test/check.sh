@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# check.sh: runs the stages of `make check`. Run it in the root of the repository.
+# check.sh change|release: runs the stages of `make check` or `make check-release`. Run it in the root of the repository.
 # It ends with the slowest tests and the time of each stage, also after a failure. The results of all Go tests stay in bin/test-logs.
 set -eu
 work=$(mktemp -d)
@@ -14,8 +14,8 @@ stages() {
   for stage; do
     [[ ! -s $work/failed || -n ${KEEP_GOING:-} ]] || return 0
     TIMEFORMAT="$stage %0R %0U %0S"
-    if ! { time nice -n "${niceness:-0}" "${MAKE:-make}" --no-print-directory "$stage" 2>&1; } 2>>"$work/times"; then
-      echo "make check: the stage $stage failed" | tee -a "$work/failed"
+    if ! { time "${MAKE:-make}" --no-print-directory "$stage" 2>&1; } 2>>"$work/times"; then
+      echo "The stage $stage failed." | tee -a "$work/failed"
     fi
   done
 }
@@ -29,18 +29,24 @@ side_by_side() {
   cat "$work/held"
 }
 
-long_stages() {
-  side_by_side test-disk test-slow
+check_change() {
+  # The quick tests come before the tools are installed, because they must need only Go.
+  stages test
+  side_by_side 'need-tools check-types' lint
+  side_by_side 'test-disk check-deploy' test-slow
   stages test-race
   # These stages wait half of the time, for a browser or a download.
   side_by_side 'check-login check-pages check-console' 'check-artifacts check-sdks'
+
+  printf '\nThese tests wait for make check-release:\n'
+  sed -n '/waits for make check-release/s/.*"Test":"\([^"]*\)".*/  \1/p' "$TEST_LOGS"/*.json | sort -u
 }
 
-# The quick tests come before the tools are installed, because they must need only Go.
-stages test need-tools check-types
-# The linters and the compiler have no deadlines, so they use the processor while the tests wait.
-(niceness=19 && stages lint check-deploy compile-race) >"$work/linted" 2>&1 | long_stages </dev/null
-cat "$work/linted"
+check_release() {
+  stages need-tools test-without-root test-releases check-darwin check-routines test-race-all
+}
+
+"check_${1:-change}" </dev/null
 
 printf '\nThe slowest tests:\n'
 cat "$TEST_LOGS"/*.json | grep -v '"Test":"[^"]*/' | go tool -modfile=tools.mod gotestsum tool slowest --num 20 || true
@@ -50,4 +56,4 @@ if [[ -s $work/failed ]]; then
   cat "$work/failed" >&2
   exit 1
 fi
-echo "All stages passed in $SECONDS s. Some of them ran side by side."
+echo "All stages passed in $SECONDS s."

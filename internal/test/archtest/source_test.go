@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -30,9 +31,19 @@ type sourceFile struct {
 func (f sourceFile) line(p token.Pos) int { return f.fset.Position(p).Line }
 func (f sourceFile) isTest() bool         { return strings.HasSuffix(f.name, "_test.go") }
 
-// sources parses every Go file of the module that a person wrote.
+// sources returns every Go file of the module that a person wrote. The tests share the trees, and must not change them.
 func sources(t *testing.T) []sourceFile {
 	t.Helper()
+	files, err := parsedSources()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+var parsedSources = sync.OnceValues(parseSources)
+
+func parseSources() ([]sourceFile, error) {
 	var files []sourceFile
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -54,10 +65,7 @@ func sources(t *testing.T) []sourceFile {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
+	return files, err
 }
 
 func TestFilesAndFunctionsAreShort(t *testing.T) {

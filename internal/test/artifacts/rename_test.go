@@ -4,7 +4,6 @@ package artifacts_test
 
 import (
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -39,14 +38,9 @@ const (
 		keystone version | grep -F " $NEW_VERSION "`
 )
 
-func releaseNamed(version string) releases.Release {
-	all := releases.All()
-	return all[slices.IndexFunc(all, func(r releases.Release) bool { return r.Version == version })]
-}
-
 // packagesOf builds the packages of a release into a folder that is named after it.
 func packagesOf(t *testing.T, version, folder, program string) {
-	tool(t, releaseNamed(version).Source(t)+"/deploy/package.sh", version, folder+"/"+version, "", program)
+	tool(t, releases.Named(version).Source(t)+"/deploy/package.sh", version, folder+"/"+version, "", program)
 }
 
 // TestPackagesReplaceEachOther begins with 0.5.0, whose package had another name. An older package must run, or fail and change nothing.
@@ -54,7 +48,7 @@ func TestPackagesReplaceEachOther(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("NFPM", filepath.Join(*dist, "..", "nfpm"))
 	t.Setenv("NEW_VERSION", *release)
-	t.Setenv("COMPLETER", releaseNamed("0.6.0").Program(t))
+	t.Setenv("COMPLETER", releases.Named("0.6.0").Program(t))
 	packagesOf(t, "0.5.0", folder, "/bin/true") // this program never runs
 	// A script that calls the real program saves the time to compress it.
 	writeFile(t, folder+"/launcher", "#!/bin/sh\nexec /mnt/previous \"$@\"\n", 0o755)

@@ -52,7 +52,7 @@ func (n *node) awaitProfiles() {
 
 func TestFleetWithRelease030(t *testing.T) {
 	t.Parallel()
-	old, today := releaseNamed("0.3.0").Program(t), release.Build(t, release.Root(t))
+	old, today := release.Named("0.3.0").Program(t), release.Build(t, release.Root(t))
 	t.Run("as the site", func(t *testing.T) { testOlderSite(t, old, today) })
 	t.Run("as the center", func(t *testing.T) {
 		f := startMixedFleet(t, old, today)

@@ -20,9 +20,7 @@ import (
 // outcomes must be equal, or the nodes of a mixed cluster would diverge. Each use of a newer rule must have a case among these logs.
 func TestPreviousCommandVersion(t *testing.T) {
 	last, root := release.Last().Source(t), release.Root(t)
-	declaration, err := os.ReadFile(filepath.Join(last, "fsm/version.go"))
-	check(t, err)
-	version := string(regexp.MustCompile(`const version = (\d+)`).FindSubmatch(declaration)[1])
+	version := strconv.FormatUint(release.Last().CommandVersion(t), 10)
 	var switchable map[string]string
 	if version != strconv.FormatUint(fsm.Version(), 10) {
 		switchable = makeNewestGuardsSwitchable(t, root)

@@ -2,7 +2,6 @@ package compat
 
 import (
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -12,24 +11,20 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
-func releaseNamed(version string) release.Release {
-	all := release.All()
-	return all[slices.IndexFunc(all, func(r release.Release) bool { return r.Version == version })]
-}
-
 // An export of 0.4.0 can't tell whether the user "imported" had a second factor. Its audit log shows that "careful" had one.
 func TestStandbyOfAnOldExport(t *testing.T) {
 	t.Parallel()
+	old := release.Named("0.5.0").Program(t)
 	today := release.Build(t, release.Root(t))
 	database := testpostgres.Database(t)
 	db, err := pgx.Connect(t.Context(), database)
 	check(t, err)
 	defer db.Close(t.Context())
-	_, err = db.Exec(t.Context(), string(readFile(t, fixture(releaseNamed("0.4.0"), "export.sql.gz"))))
+	_, err = db.Exec(t.Context(), string(readFile(t, fixture(release.Named("0.4.0"), "export.sql.gz"))))
 	check(t, err)
 
 	const signIn = "POST /api/v1/auth/token"
-	n := newNode(t, releaseNamed("0.5.0").Program(t)).start()
+	n := newNode(t, old).start()
 	sync := func() {
 		n.run("sync", "--from", database, "--until-idle")
 		n.refuse(signIn, credentials("careful"))

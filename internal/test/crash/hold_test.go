@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/internal/test/testprocess"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
@@ -21,8 +22,8 @@ import (
 // TestHeldUpgrade runs the new release on all nodes with its command version held back, returns to the previous release, upgrades
 // again and finishes. What was written in between is there at every step.
 func TestHeldUpgrade(t *testing.T) {
-	releases := release.All()
-	old, next := releases[len(releases)-1].Program(t), made(t, shipped)
+	old := release.LastBefore(t, fsm.Version()).Program(t)
+	next := made(t, shipped)
 	for _, count := range []int{1, 3} {
 		t.Run(strconv.Itoa(count), func(t *testing.T) { holdUpgrade(t, startSomeProcesses(t, old, count), old, next) })
 	}
@@ -31,9 +32,6 @@ func TestHeldUpgrade(t *testing.T) {
 func holdUpgrade(t *testing.T, all []*process, old, next string) {
 	tokens := newServiceTokens(t, old, all)
 	was, will := checkSame(t, all[0], old, next)
-	if was == will {
-		t.Skip("this release has no new command version")
-	}
 	awaitAgreement(t, all[0], was)
 	var people []string
 	replace := func(p *process, program string) {

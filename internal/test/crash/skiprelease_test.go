@@ -10,8 +10,13 @@ import (
 
 // TestUpgradeSkipsARelease follows "Skip a release" in docs/run/upgrade.md.
 func TestUpgradeSkipsARelease(t *testing.T) {
-	releases := release.All()
-	old := releases[len(releases)-2].Program(t)
+	releases := release.Since("0.6.0")
+	for _, r := range releases[:len(releases)-1] {
+		t.Run(r.Version, func(t *testing.T) { upgradeAllAtOnce(t, r.Program(t)) })
+	}
+}
+
+func upgradeAllAtOnce(t *testing.T, old string) {
 	next := made(t, shipped)
 	all := startProcesses(t, old)
 	first := all[0]

@@ -16,7 +16,8 @@ import (
 
 // TestUpgradeIsUndoneByPrintedSteps runs the commands that keystone upgrade undo prints, after an upgrade without any preparation.
 func TestUpgradeIsUndoneByPrintedSteps(t *testing.T) {
-	old, next := release.Last().Program(t), made(t, shipped)
+	old := release.LastBefore(t, fsm.Version()).Program(t)
+	next := made(t, shipped)
 	all := startSomeProcesses(t, old, 3)
 	all[0].hire("before")
 	status, err := all[0].operator().Cluster(t.Context())
@@ -24,9 +25,6 @@ func TestUpgradeIsUndoneByPrintedSteps(t *testing.T) {
 		t.Fatal(err)
 	}
 	was := status.Nodes[0].Commands
-	if was == fsm.Version() {
-		t.Skip("this release has no new command version")
-	}
 	awaitAgreement(t, all[0], was)
 	for _, p := range all {
 		p.stop()

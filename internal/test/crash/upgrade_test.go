@@ -19,6 +19,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/release"
@@ -179,11 +180,12 @@ func (v *visitors) end(t *testing.T) {
 	}
 }
 
-// TestRollingUpgrade upgrades a cluster of the previous release under load. The long form also starts from all earlier ones.
+// TestRollingUpgrade upgrades a cluster under load: from the previous release, and from the last one with an older command version.
+// The long form also starts from all earlier ones.
 func TestRollingUpgrade(t *testing.T) {
 	releases := release.All()
 	if !torture {
-		releases = releases[len(releases)-1:]
+		releases = release.Since(release.LastBefore(t, fsm.Version()).Version)
 	}
 	for _, r := range releases {
 		// Built like the release: with the race detector, a node is too slow to catch up with others that run without it.

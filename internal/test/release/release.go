@@ -4,15 +4,15 @@ package release
 
 import (
 	"cmp"
-	"crypto/rand"
 	_ "embed"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
+	"regexp"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -42,6 +42,48 @@ func Last() Release {
 	return all[len(all)-1]
 }
 
+// Since returns the release with this version, and all later ones.
+func Since(version string) []Release {
+	all := All()
+	first := slices.IndexFunc(all, func(r Release) bool { return r.Version == version })
+	if first < 0 {
+		panic("releases.txt has no release " + version)
+	}
+	return all[first:]
+}
+
+// Named returns the release with this version.
+func Named(version string) Release { return Since(version)[0] }
+
+// LastBefore returns the latest release from which an upgrade switches to this command version.
+func LastBefore(t testing.TB, commandVersion uint64) Release {
+	t.Helper()
+	for _, r := range slices.Backward(All()) {
+		if r.CommandVersion(t) < commandVersion {
+			return r
+		}
+	}
+
+	t.Fatalf("no release is older than command version %d", commandVersion)
+	return Release{}
+}
+
+// CommandVersion reads the release's highest command version from its source.
+func (r Release) CommandVersion(t testing.TB) uint64 {
+	t.Helper()
+	source := r.readHistory(t, "show", r.Commit+":fsm/version.go")
+	declared := regexp.MustCompile(`const version = (\d+)`).FindSubmatch(source)
+	if declared == nil {
+		t.Fatalf("release %s declares no command version", r.Version)
+	}
+
+	version, err := strconv.ParseUint(string(declared[1]), 10, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return version
+}
+
 // Root is the folder of the working tree.
 func Root(t testing.TB) string {
 	t.Helper()
@@ -56,45 +98,29 @@ func Root(t testing.TB) string {
 	return root
 }
 
-// Source unpacks the release into a temporary folder. Without the git history the test is skipped, except under
-// `make check`, which sets REQUIRE_TOOLS.
+// Source unpacks the release into a temporary folder.
 func (r Release) Source(t testing.TB) string {
 	t.Helper()
-	need.FullRun(t, "needs an earlier release")
-	folder, archive := t.TempDir(), filepath.Join(t.TempDir(), "source.tar")
-	if out, err := exec.Command("git", "-C", Root(t), "archive", "--output", archive, r.Commit).CombinedOutput(); err != nil {
-		end := t.Skipf
-		if os.Getenv("REQUIRE_TOOLS") != "" {
-			end = t.Fatalf
-		}
-		end("release %s is not in the git history: use a full clone, or run git fetch --unshallow: %v: %s", r.Version, err, out)
-	}
+	archive := filepath.Join(t.TempDir(), "source.tar")
+	r.readHistory(t, "archive", "--output", archive, r.Commit)
+
+	folder := t.TempDir()
 	run(t, folder, "tar", "-xf", archive)
 	return folder
 }
 
-// Program returns the release's program from the user's cache folder, and builds it if it is missing. If RELEASE_PROGRAMS names a
-// folder, it returns the file keystone-COMMIT there instead, with the first seven digits of the commit.
-func (r Release) Program(t testing.TB) string {
+// readHistory runs a git command that needs the release's commit. A missing history counts as a missing tool.
+func (r Release) readHistory(t testing.TB, args ...string) []byte {
 	t.Helper()
-	if folder := os.Getenv("RELEASE_PROGRAMS"); folder != "" {
-		return filepath.Join(folder, "keystone-"+r.Commit[:7])
-	}
 	need.FullRun(t, "needs an earlier release")
-	folder := run(t, Root(t), "internal/test/need/cache.sh")
-	program := filepath.Join(folder, "releases", r.Commit, runtime.Version(), "keystone")
-	if _, err := os.Stat(program); err == nil {
-		return program
+
+	git := exec.Command("git", args...)
+	git.Dir = Root(t)
+	out, err := git.CombinedOutput()
+	if err != nil {
+		need.Missing(t, "release %s is not in the git history: use a full clone, or run git fetch --unshallow: %v: %s", r.Version, err, out)
 	}
-	if err := os.MkdirAll(filepath.Dir(program), 0o750); err != nil {
-		t.Fatal(err)
-	}
-	unfinished := program + "." + rand.Text() // other tests may build the same release
-	run(t, r.Source(t), "go", BuildArgs(unfinished)...)
-	if err := os.Rename(unfinished, program); err != nil {
-		t.Fatal(err)
-	}
-	return program
+	return out
 }
 
 // Unoptimized is a flag that shortens the build of a release. The libraries stay optimized, because they are compiled already.

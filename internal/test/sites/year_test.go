@@ -7,13 +7,14 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/identity/mfa/softkey"
+	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // lena, otto and the pilot bob are in the directory. noor and the pilot pia have accounts of the center's own.
 var everybodyAtSea = []string{"bob", "lena", "noor", "otto", "pia"}
 
-// TestAYearAtSea follows a fleet that one file defines: ship7 has a link, ship8 gets files, and ship9 runs release 0.3.0.
+// TestAYearAtSea follows a fleet that one file defines: ship7 has a link, ship8 gets files, and ship9 runs an earlier release.
 func TestAYearAtSea(t *testing.T) {
 	t.Parallel()
 	v := startVoyage(t, "bob", "lena", "otto")
@@ -85,7 +86,10 @@ func (v *voyage) signOn() *softkey.Key {
 			t.Errorf("the wiki on %s has the addresses %q", s.name, got)
 		}
 	}
-	refused(t, second(v.admin().CreateExtensionCode(t.Context(), "ship9", api.ExtensionCodeRequest{})), "was last known to run Keystone 0.3.0, which does not accept extension codes")
+	if release.OlderPrograms() {
+		_, err := v.admin().CreateExtensionCode(t.Context(), "ship9", api.ExtensionCodeRequest{})
+		refused(t, err, "was last known to run Keystone 0.3.0, which does not accept extension codes")
+	}
 	return key
 }
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,13 +30,16 @@ func shipOf(p *place) ship {
 	return ship{p.name, p.admin, func() *client.Client { return p.node().Client() }}
 }
 
-// startReleasedShip runs the program of release 0.3.0.
+// startReleasedShip runs the first release that had sites under `make check-release`, and the last release otherwise.
 func startReleasedShip(t *testing.T, name string) ship {
 	t.Helper()
-	releases := release.All()
-	program := releases[slices.IndexFunc(releases, func(r release.Release) bool { return r.Version == "0.3.0" })].Program(t)
+	aboard := release.Last()
+	if release.OlderPrograms() {
+		aboard = release.Named("0.3.0")
+	}
+
 	n := testprocess.Serve(t, testprocess.Config{
-		Program: program,
+		Program: aboard.Program(t),
 		Env:     []string{"KEYSTONE_PUBLIC_URL=https://" + name + ".auth.example.com", "KEYSTONE_NO_RATE_LIMIT=true"},
 	})
 	must(n.Operator.CreateUser(t.Context(), api.CreateUserRequest{
