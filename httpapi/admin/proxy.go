@@ -28,6 +28,9 @@ func (a *API) proxyRoutes() []engine.Route {
 				{Name: "upstream", Text: "The URL of the protected website's server, to which the proxy forwards requests. " +
 					"If you protect several websites, you can repeat this parameter with a prefix for each, as in `wiki=http://127.0.0.1:8080`. " +
 					"The prefix is the website's `client_id`, its host name, or its host name and path. A URL without a prefix applies to all other websites. Default: `http://127.0.0.1:3001`.", Schema: isText},
+				{Name: "own_tokens", Text: "The `client_id` of a website that uses its own bearer tokens. " +
+					"Keystone ignores the `Authorization` header there, so visitors need Keystone's cookie. " +
+					"Can be repeated. Not available for Envoy.", Schema: isText},
 				{Name: "websites_only", Text: "Configure only the websites. Use this if another file or proxy already serves Keystone itself.", Schema: engine.Object{{"type", "boolean"}}},
 				{Name: "node", Text: "The address of a node. Can be repeated. Default: the shared address with the nodes as backups, or else the addresses that the nodes announce. To use the " +
 					"default, you need `read:cluster`.", Schema: isText},
@@ -117,6 +120,7 @@ func proxyOptions(x *engine.Exchange) (o api.ProxyOptions, err error) {
 	o = api.ProxyOptions{
 		Proxy: cmp.Or(x.Query("proxy"), "nginx"), Clients: all("client"), Upstreams: all("upstream"), Nodes: all("node"), Behind: all("behind"),
 		Bind: x.Query("bind"), Certificates: x.Query("certificates"), NodeCA: x.Query("node_ca"), VerifyAddress: x.Query("verify_address"),
+		OwnTokens: all("own_tokens"),
 	}
 	if o.WebsitesOnly, err = strconv.ParseBool(cmp.Or(x.Query("websites_only"), "false")); err != nil {
 		return o, iam.Invalid("websites_only", "must be true or false")

@@ -52,7 +52,9 @@ func (w *writer) caddyNodes() {
 	w.writeIf(len(w.Backups) > 0, `
 	# The first address is the shared one. The nodes answer at their own addresses while it moves.
 	lb_policy first
-	fail_duration 3s`)
+	# A request is retried until a health check has noticed the failure.
+	# Don't add passive health checks: Caddy would count a visitor's broken upload against the node.
+	health_timeout 1500ms`)
 	w.write(`
 	header_up Host {{keystoneHost}}
 	# Caddy sets X-Forwarded-For itself, but would pass on a Forwarded header from a visitor.
@@ -117,7 +119,7 @@ func (w *writer) caddyWebsite(s *site) {
 			request_header Upgrade .+ websocket
 			forward_auth {
 				import {{name}}
-				uri /api/v1/auth/verify?application={{client}}&mode=forward
+				uri /api/v1/auth/verify?application={{client}}&mode=forward{{tokens}}
 				header_up X-Forwarded-Proto {{scheme}}
 				header_up X-Forwarded-Host {{host}}
 				copy_headers {{headers}} X-Keystone-Cache-Control

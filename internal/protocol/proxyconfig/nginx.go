@@ -194,7 +194,7 @@ func (w *writer) nginxChecks(s *site) {
     # Asks Keystone whether the request may pass. If not, the location @keystone-{{id}} below answers the visitor.
     location = /_keystone/{{id}} {
         internal;
-        proxy_pass {{nodes}}/api/v1/auth/verify?application={{client}}&mode=check;`)
+        proxy_pass {{nodes}}/api/v1/auth/verify?application={{client}}&mode=check{{tokens}};`)
 	w.nginxOriginalRequest(s)
 	w.write(`
     }
@@ -202,7 +202,7 @@ func (w *writer) nginxChecks(s *site) {
     # If Keystone does not let a request pass, this location redirects the visitor or explains the refusal.
     # To require a scope, add &scope=NAME in two places: after mode=check above, and after mode=explain below.
     location @keystone-{{id}} {
-        rewrite ^ /api/v1/auth/verify?application={{client}}&mode=explain? break;
+        rewrite ^ /api/v1/auth/verify?application={{client}}&mode=explain{{tokens}}? break;
         proxy_pass {{nodes}};
         proxy_method GET;`)
 	w.nginxOriginalRequest(s)

@@ -48,6 +48,8 @@ type site struct {
 	Upstream address
 	Headers  []string // that the website gets
 	Origins  []string // of the client's other hosts, whose pages may call this one
+
+	OwnTokens bool // the Authorization header is for the website, so Keystone ignores it
 }
 
 // NodesTLS tells whether the nodes are reached over TLS.
@@ -104,7 +106,26 @@ func newPlan(o api.ProxyOptions, publicURL string, clients []iam.Client) (*plan,
 			return nil, err
 		}
 	}
-	return p, p.readUpstreams(o.Upstreams)
+	return p, cmp.Or(p.readUpstreams(o.Upstreams), p.readOwnTokens(o))
+}
+
+func (p *plan) readOwnTokens(o api.ProxyOptions) error {
+	if len(o.OwnTokens) > 0 && o.Proxy == "envoy" {
+		return iam.Invalid("own_tokens", "can't be used with Envoy, where only Keystone's tokens open a website. "+
+			"Choose \"nginx\", \"caddy\" or \"traefik\"")
+	}
+
+	for _, clientID := range o.OwnTokens {
+		if !slices.ContainsFunc(p.Sites, func(s *site) bool { return s.ClientID == clientID }) {
+			return iam.Invalid("own_tokens", "must be the client ID of a website in this configuration. "+
+				"On the command line, also give that ID with --client")
+		}
+	}
+
+	for _, s := range p.Sites {
+		s.OwnTokens = slices.Contains(o.OwnTokens, s.ClientID)
+	}
+	return nil
 }
 
 func (p *plan) readOptions(o api.ProxyOptions) error {

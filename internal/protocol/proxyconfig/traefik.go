@@ -154,7 +154,7 @@ func (w *writer) traefikMiddlewares() {
 		w.write(`
     {{id}}-sign-in:
       forwardAuth:
-        address: http://{{verify}}/api/v1/auth/verify?application={{client}}&mode=forward
+        address: http://{{verify}}/api/v1/auth/verify?application={{client}}&mode=forward{{tokens}}
         # trustForwardHeader preserves the visitor's IP address if Traefik is behind a tunnel or CDN.
         # This option is safe only if the middleware {{id}}-clean, defined above, runs first.
         trustForwardHeader: true

@@ -35,6 +35,11 @@ func (w *writer) setSite(s *site) {
 	}
 	w.set("id", s.ID, "client", s.ClientID, "scheme", s.Scheme, "host", s.Host(), "path", s.Path, "upstream", s.Upstream.Origin(),
 		"anyOrigin", "("+strings.Join(origins, "|")+")")
+
+	w.set("tokens", "")
+	if s.OwnTokens {
+		w.set("tokens", "&tokens=ignore")
+	}
 }
 
 func (w *writer) write(block string) {

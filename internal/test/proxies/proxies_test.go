@@ -19,7 +19,12 @@ import (
 func TestGeneratedConfiguration(t *testing.T) {
 	forEachProxy(t, func(t *testing.T, proxy string) {
 		s := newStage(t, proxy, func(_ *stage, c *node.Config) { c.NoLimits = false })
-		s.startProxy(s.generate(api.ProxyOptions{Clients: []string{"app"}, Behind: []string{tunnelIP}}))
+		s.createWebsite("flows", s.app+"/flows")
+		s.startProxy(s.generate(api.ProxyOptions{
+			Clients:   []string{"app", "flows"},
+			OwnTokens: []string{"flows"},
+			Behind:    []string{tunnelIP},
+		}))
 		for _, c := range []struct {
 			name string
 			run  func(*testing.T, *stage)
@@ -32,12 +37,14 @@ func TestGeneratedConfiguration(t *testing.T) {
 			{"open paths", openPaths},
 			{"a header cannot change an open path", pathHeaders},
 			{"the application's own headers arrive", ownHeadersArrive},
+			{"a website with its own tokens", ownTokens},
 			{"a visitor cannot choose the host", hostCannotBeSwapped},
 			{"preflights and a second host", secondHost},
 			{"a second host in Chromium", secondHostInChromium},
 			{"a shared computer forgets a website", sharedComputerForgets},
 			{"browsers get pages", browsersGetPages},
 			{"large bodies", largeBodies},
+			{"broken uploads remove no node", brokenUploads},
 			{"rate limits keep their status", rateLimit},
 			{"streams and polls stay open", longRequests},
 			{"a claim is removed later", claimRemoved},

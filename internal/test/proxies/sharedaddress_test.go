@@ -1,12 +1,18 @@
 package proxies_test
 
 import (
+	"crypto/tls"
+	"fmt"
+	"io"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
@@ -20,7 +26,12 @@ func TestNodesBackUpTheSharedAddress(t *testing.T) {
 		})
 		holder := s.Nodes[0]
 		_, port, _ := net.SplitHostPort(holder.Running().HTTP())
-		shared := httptest.NewUnstartedServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: holder.Running().HTTP()}))
+		toHolder := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: holder.Running().HTTP()})
+		toHolder.ModifyResponse = func(r *http.Response) error {
+			r.Header.Set("Via", sharedIP)
+			return nil
+		}
+		shared := httptest.NewUnstartedServer(toHolder)
 		shared.Listener.Close()
 		shared.Listener = must(net.Listen("tcp", net.JoinHostPort(sharedIP, port)))(t)
 		shared.Start()
@@ -32,6 +43,11 @@ func TestNodesBackUpTheSharedAddress(t *testing.T) {
 		s.startProxy(file)
 		v := s.visitor(t, visitorIP).signIn(s.app, "alice")
 
+		s.sendBrokenUpload(t)
+		if a := v.get(s.auth + "/login"); !slices.Contains(a.header.Values("Via"), sharedIP) {
+			t.Errorf("a visitor's broken upload has taken the shared address out of use: %v", a.header)
+		}
+
 		holder.Stop()
 		shared.Close()
 		for range 6 {
@@ -40,4 +56,26 @@ func TestNodesBackUpTheSharedAddress(t *testing.T) {
 			}
 		}
 	})
+}
+
+func brokenUploads(t *testing.T, s *stage) {
+	for range s.Nodes {
+		s.sendBrokenUpload(t)
+	}
+	if a := s.visitor(t, visitorIP).get(s.auth + "/login"); a.status != http.StatusOK {
+		t.Errorf("the next visitor gets %v", a)
+	}
+}
+
+// sendBrokenUpload sends Keystone a body with an invalid chunk, and waits until the proxy has dealt with it.
+func (s *stage) sendBrokenUpload(t *testing.T) {
+	t.Helper()
+	conn := must(tls.Dial("tcp", s.address, &tls.Config{RootCAs: s.ca.Pool, ServerName: "auth.example.com"}))(t)
+	defer conn.Close()
+	must(0, conn.SetDeadline(time.Now().Add(time.Minute)))(t)
+
+	const request = "POST /oauth2/token HTTP/1.1\r\nHost: auth.example.com:%s\r\nTransfer-Encoding: chunked\r\n" +
+		"Content-Type: application/x-www-form-urlencoded\r\nConnection: close\r\n\r\n1\r\na\r\nbroken\r\n"
+	must(fmt.Fprintf(conn, request, s.port))(t)
+	must(io.ReadAll(conn))(t)
 }

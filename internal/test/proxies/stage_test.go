@@ -91,7 +91,7 @@ func (s *stage) admin() *client.Client { return s.Leader().Operator() }
 func (s *stage) createWebsite(id string, addresses ...string) {
 	var r api.CreateClientRequest
 	must(0, json.Unmarshal([]byte(`{"client_id":"`+id+`","name":"Website","client_type":"public","first_party":true,"allowed_roles":["staff"],
-		"claims":{"desk_no":{"value":"7"}},"open_paths":["/api/","/health"]}`), &r))(s.t)
+		"claims":{"desk_no":{"value":"7"}},"open_paths":["/api/","/health","/flows/hook"]}`), &r))(s.t)
 	for _, address := range addresses {
 		r.RedirectURIs = append(r.RedirectURIs, address+"/.keystone/callback")
 	}

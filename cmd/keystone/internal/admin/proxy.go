@@ -35,6 +35,7 @@ Run the command again after you change these addresses, the host name of Keyston
 of a website's client. The configuration for Envoy is untested.`,
 		Example: `  keystone proxy config nginx > /etc/nginx/conf.d/keystone.conf
   keystone proxy config caddy --client wiki --upstream 127.0.0.1:3001
+  keystone proxy config caddy --client node-red --own-tokens node-red --upstream 127.0.0.1:1880
   keystone proxy config traefik --client shop --upstream shop.example.com=web:80 --upstream api.example.com=api:8080
   keystone proxy config nginx --client wiki --behind 127.0.0.1 --http-port 8080   # behind a tunnel`,
 		Args:      cobra.ExactArgs(1),
@@ -44,6 +45,9 @@ of a website's client. The configuration for Envoy is untested.`,
 	f.StringArrayVar(&o.Clients, "client", nil, "client_id of a website to protect; can be repeated")
 	f.StringArrayVar(&o.Upstreams, "upstream", nil, "URL at which the proxy reaches the website (default: http://127.0.0.1:3001). For several websites, repeat the flag as WEBSITE=URL. "+
 		"WEBSITE is a client_id, a host, or a host with a path")
+	f.StringArrayVar(&o.OwnTokens, "own-tokens", nil, "client_id of a website that uses its own bearer tokens. "+
+		"Keystone ignores the Authorization header there, so visitors need its cookie; can be repeated; not for Envoy")
+	cli.SetsField(f, "own_tokens", "own-tokens")
 	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "configure only the websites, and not Keystone's own host; use this if another file or proxy already serves Keystone")
 	cli.SetsField(f, "websites_only", "websites-only")
 	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the shared address with the nodes as backups, or else the addresses that the nodes announce)")
