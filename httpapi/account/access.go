@@ -20,6 +20,7 @@ func (a *API) accessRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/browsers/{id}", Handle: engine.Handle(a.endBrowser), Permission: iam.ScopeWriteProfile, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Sessions", Summary: "Sign out of a browser", ID: "endBrowser", Success: "The browser is signed out of Keystone and of its applications.", InPath: "The `id` of the browser.",
 				Text: "Signs the browser out of Keystone, and out of the applications that you signed in to with it. " +
@@ -32,6 +33,7 @@ func (a *API) accessRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/grants/{client_id}", Handle: engine.Handle(a.endGrant), Permission: iam.ScopeWriteProfile, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Remove an application's access", ID: "endGrant", Success: "The application's access is removed, and its tokens are revoked.", InPath: "The `client_id` of the application.",
 			},

@@ -25,7 +25,8 @@ func (a *API) apiKeyRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/api-keys/{key_id}", Handle: engine.Handle(a.revokeAPIKey), Permission: iam.ScopeWriteProfile, Revokes: true,
-			Doc: engine.Doc{Tag: "Account", Summary: "Revoke an API key", ID: "revokeAPIKey", Success: "The key is revoked on all nodes.", InPath: "The `id` of the key."},
+			MayEndAccess: true,
+			Doc:          engine.Doc{Tag: "Account", Summary: "Revoke an API key", ID: "revokeAPIKey", Success: "The key is revoked on all nodes.", InPath: "The `id` of the key."},
 		},
 	}
 }

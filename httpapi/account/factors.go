@@ -48,6 +48,7 @@ func (a *API) factorRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/factors/{id}", Handle: engine.Handle(a.removeFactor), Permission: iam.ScopeWriteProfile, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Remove a second factor", ID: "removeFactor", Success: "The factor is removed.", InPath: "The `id` of the factor.",
 				Text: "Removing the last factor also removes the recovery codes. People who must have a second factor cannot remove the last one.\n\n" + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},

@@ -20,6 +20,7 @@ func (a *API) sessionRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/sessions/{id}", Handle: engine.Handle(a.endSession), Permission: iam.ScopeWriteProfile, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Sessions", Summary: "End one of your sessions", ID: "endSession", Success: "The session has ended, and its tokens are revoked.", InPath: "The `session_id`.",
 				Text: "The response is 404 for sessions of other users.",

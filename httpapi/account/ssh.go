@@ -25,10 +25,12 @@ func (a *API) sshRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/ssh-keys/{key_id}", Handle: engine.Handle(a.removeSSHKey), Permission: iam.ScopeWriteProfile, Revokes: true,
-			Doc: engine.Doc{Tag: "SSH", Summary: "Remove an SSH key", ID: "removeSSHKey", Success: "The key is removed on all nodes.", InPath: "The `id` of the key."},
+			MayEndAccess: true,
+			Doc:          engine.Doc{Tag: "SSH", Summary: "Remove an SSH key", ID: "removeSSHKey", Success: "The key is removed on all nodes.", InPath: "The `id` of the key."},
 		},
 		{
 			Method: "DELETE", Path: "/ssh-certificates/{certificate_id}", Handle: engine.Handle(a.revokeSSHCertificate), Permission: iam.ScopeWriteProfile, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Revoke an SSH certificate", ID: "revokeSSHCertificate", Success: "The certificate is on the revocation list.", InPath: "The `id` of the certificate.",
 			},

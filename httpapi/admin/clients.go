@@ -36,12 +36,14 @@ func (a *API) clientRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/clients/{id}", Handle: engine.Handle(a.replaceClient), Action: access.UpdateClient, Body: engine.BodyJSON, Revokes: true,
-			ReadOnly: []string{"last_used", "total_requests", "environment", "created_at", "updated_at", "cache_lease_suspended_until", "fed", "allowed_actions"},
-			Doc:      engine.Doc{Tag: "Clients", Summary: "Replace a client", ID: "updateClient", Success: "The updated client.", InPath: inPathClient, Versioned: true, Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
+			MayEndAccess: true,
+			ReadOnly:     []string{"last_used", "total_requests", "environment", "created_at", "updated_at", "cache_lease_suspended_until", "fed", "allowed_actions"},
+			Doc:          engine.Doc{Tag: "Clients", Summary: "Replace a client", ID: "updateClient", Success: "The updated client.", InPath: inPathClient, Versioned: true, Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
 		},
 		{
 			Method: "PATCH", Path: "/clients/{id}", Handle: engine.Handle(a.patchClient), Action: access.UpdateClient, Body: engine.BodyJSON, Revokes: true,
-			Doc: engine.Doc{Tag: "Clients", Summary: "Update a client", ID: "patchClient", Success: "The updated client.", InPath: inPathClient, Versioned: true, Text: "Fields that you leave out do not change.", Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
+			MayEndAccess: true,
+			Doc:          engine.Doc{Tag: "Clients", Summary: "Update a client", ID: "patchClient", Success: "The updated client.", InPath: inPathClient, Versioned: true, Text: "Fields that you leave out do not change.", Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
 		},
 		{
 			Method: "DELETE", Path: "/clients/{id}", Handle: engine.Handle(a.deleteClient), Action: access.DeleteClient, Revokes: true,

@@ -30,6 +30,7 @@ func (a *API) factorRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/factors/{factor_id}", Handle: engine.Handle(a.removeUserFactor), Action: access.RemoveFactors, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Remove one second factor of a user", ID: "removeUserFactor", Success: "The factor is removed, and the sessions that were started with it have ended.", InPath: "`id` is the ID of the user, and `factor_id` is the ID of the factor.",
 				Text: "The response is 409 if the user must have a second factor and this is their last one. It is also 409 if the factor is a passkey and the user has no other way to sign in.\n\n" +

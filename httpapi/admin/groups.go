@@ -47,6 +47,7 @@ func (a *API) groupRoutes() []engine.Route {
 		},
 		{
 			Method: "PATCH", Path: "/groups/{id}", Handle: engine.Handle(a.patchGroup), Action: access.UpdateGroup, Body: engine.BodyJSON, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Update a group", ID: "patchGroup", Success: "The updated group.", InPath: inPathGroup, Versioned: true,
 				Text: "To change any field other than the description, you need `admin:roles` and `admin:users`.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
@@ -54,6 +55,7 @@ func (a *API) groupRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/groups/{id}", Handle: engine.Handle(a.deleteGroup), Action: access.DeleteGroup, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Delete a group", ID: "deleteGroup", Success: "The group is deleted.", InPath: inPathGroup, Versioned: true,
 				Text: "The response is 409 if a client uses the group, or if the group has nested " +
@@ -69,6 +71,7 @@ func (a *API) groupRoutes() []engine.Route {
 		},
 		{
 			Method: "PATCH", Path: "/groups/{id}/members", Handle: engine.Handle(a.changeGroupMembers), Action: access.ChangeMembers, Managers: true, Body: engine.BodyJSON, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Add and remove members", ID: "changeGroupMembers", Success: "How many people were added and removed.", InPath: inPathGroup,
 				Text: "If a person loses access to an application, the person's tokens for that application are revoked. Repeating the " +

@@ -38,6 +38,7 @@ func (a *API) invitationRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/invitations/{id}", Handle: engine.Handle(a.deleteGroupInvitation), Action: access.ChangeMembers, Managers: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Withdraw a group invitation", ID: "deleteGroupInvitation", Success: "The invitation is withdrawn.", InPath: "The `id` of the invitation.",
 				Text: "People who have used the invitation keep their accounts and memberships.",

@@ -32,10 +32,12 @@ func (a *API) providerRoutes() []engine.Route {
 		},
 		{
 			Method: "PATCH", Path: "/providers/{id}", Handle: engine.Handle(a.patchProvider), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
-			Doc: engine.Doc{Tag: tag, Summary: "Update an identity provider", ID: "patchProvider", Success: "The updated identity provider.", InPath: inPathProvider, Versioned: true, Fails: []iam.Code{iam.Conflict}},
+			MayEndAccess: true,
+			Doc:          engine.Doc{Tag: tag, Summary: "Update an identity provider", ID: "patchProvider", Success: "The updated identity provider.", InPath: inPathProvider, Versioned: true, Fails: []iam.Code{iam.Conflict}},
 		},
 		{
 			Method: "DELETE", Path: "/providers/{id}", Handle: engine.Handle(a.deleteProvider), Permission: iam.ScopeAdminCluster, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Delete an identity provider", ID: "deleteProvider", Success: "The identity provider is deleted.", InPath: inPathProvider, Versioned: true,
 				Text: "People who signed in with this provider keep their accounts. If they have no password, they can set a password " +

@@ -31,13 +31,15 @@ func (a *API) roleRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/roles/{id}", Handle: engine.Handle(a.replaceRole), Permission: iam.ScopeWriteRoles, Body: engine.BodyJSON, Revokes: true,
-			ReadOnly: []string{"id", "user_count", "fed", "built_in"},
+			MayEndAccess: true,
+			ReadOnly:     []string{"id", "user_count", "fed", "built_in"},
 			Doc: engine.Doc{Tag: "Roles", Summary: "Replace a role", ID: "updateRole", Success: "The updated " +
 				"role.", InPath: inPathRole, Versioned: true, Text: "Users with the role see the change in the next token that they " +
 				"get.", Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
 		},
 		{
 			Method: "PATCH", Path: "/roles/{id}", Handle: engine.Handle(a.patchRole), Permission: iam.ScopeWriteRoles, Body: engine.BodyJSON, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{Tag: "Roles", Summary: "Update a role", ID: "patchRole", Success: "The updated " +
 				"role.", InPath: inPathRole, Versioned: true, Text: "Users with the role see the change in the next token that they " +
 				"get.", Fails: []iam.Code{iam.Forbidden, iam.Conflict}},

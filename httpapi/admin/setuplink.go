@@ -26,7 +26,8 @@ func (a *API) setupLinkRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/setup-link", Handle: engine.Handle(a.deleteSetupLink), Action: access.RevokeSetupLink,
-			Doc: engine.Doc{Tag: "Users", Summary: "Withdraw an invitation or a reset link", ID: "deleteSetupLink", Success: "The link is withdrawn.", InPath: "The user's id."},
+			MayEndAccess: true,
+			Doc:          engine.Doc{Tag: "Users", Summary: "Withdraw an invitation or a reset link", ID: "deleteSetupLink", Success: "The link is withdrawn.", InPath: "The user's id."},
 		},
 		{
 			Method: "GET", Path: "/unsent-emails", Handle: engine.Handle(a.unsentEmails), Permission: iam.ScopeReadUsers,

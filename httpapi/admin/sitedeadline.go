@@ -52,6 +52,7 @@ func (a *API) siteAccountRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/accounts/disable", Handle: engine.Handle(a.disableSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Disable a local account of a site", ID: "disableSiteAccount", Success: "All local accounts in the site's last report. A local account is one that was created at the remote site.", InPath: siteRef, Fails: fails,
 				Text: "Disables an account that was created at the remote site. This takes effect when the site gets its next data update from this cluster. " +

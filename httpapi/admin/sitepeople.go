@@ -33,6 +33,7 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/site-credentials", Handle: engine.Handle(a.endSiteCredentials), Action: access.RemoveFactors, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Revoke a user's credentials at all sites", ID: "endSiteCredentials", Success: "The credentials that the user had only for remote sites are revoked. " +
 					"They stop working at each site when it gets its next data update from this cluster.", InPath: person, Fails: conflict,

@@ -80,6 +80,7 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Retire a site", ID: "retireSite", Success: "The retired site.", InPath: siteRef, Versioned: true,
 				Text: "Takes the remote site out of service for good. The site gets no more updates to its copy of users and applications. " +

@@ -43,11 +43,13 @@ func (a *API) userRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/users/{id}", Handle: engine.Handle(a.updateUser), Action: access.UpdateUser, Body: engine.BodyJSON, Revokes: true,
-			Doc: engine.Doc{Tag: "Users", Summary: "Update a user (PUT)", ID: "updateUser", Success: "The updated user.", InPath: "The user's id.", Versioned: true, Text: lastAdmin, Fails: []iam.Code{iam.Conflict}},
+			MayEndAccess: true,
+			Doc:          engine.Doc{Tag: "Users", Summary: "Update a user (PUT)", ID: "updateUser", Success: "The updated user.", InPath: "The user's id.", Versioned: true, Text: lastAdmin, Fails: []iam.Code{iam.Conflict}},
 		},
 		{
 			Method: "PATCH", Path: "/users/{id}", Handle: engine.Handle(a.updateUser), Action: access.UpdateUser, Body: engine.BodyJSON, Revokes: true,
-			Doc: engine.Doc{Tag: "Users", Summary: "Update a user", ID: "patchUser", Success: "The updated user.", InPath: "The user's id.", Versioned: true, Text: "Fields that you leave out do not change. " + lastAdmin, Fails: []iam.Code{iam.Conflict}},
+			MayEndAccess: true,
+			Doc:          engine.Doc{Tag: "Users", Summary: "Update a user", ID: "patchUser", Success: "The updated user.", InPath: "The user's id.", Versioned: true, Text: "Fields that you leave out do not change. " + lastAdmin, Fails: []iam.Code{iam.Conflict}},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}", Handle: engine.Handle(a.deleteUser), Action: access.DeleteUser, Revokes: true,
@@ -71,6 +73,7 @@ func (a *API) userRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/users/{id}/roles", Handle: engine.Handle(a.setRoles), Action: access.AdministerUser, Body: engine.BodyJSON, Revokes: true,
+			MayEndAccess: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Replace the roles of a user", ID: "setUserRoles", Success: "The updated user.", InPath: "The user's id.", Versioned: true, Text: "The new roles appear in the next token that the user gets. " + lastAdmin, Fails: []iam.Code{iam.Conflict},
 			},

@@ -84,7 +84,9 @@ func (x *Exchange) Enter() error {
 	}
 	// Visitors who are not signed in guess nothing, and all come from the address of the proxy.
 	if x.Route.Limit == LimitRefused && identified != nil && len(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 {
-		if err := x.admit(ratelimit.AddressKey(x.ip()), x.server.Limits().API); err != nil {
+		limit := x.server.Limits().API
+		admit := x.admitterFor(limit, false)
+		if err := admit(ratelimit.AddressKey(x.ip()), limit); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/run/wait"
+	"github.com/keystone-auth/keystone/internal/state"
 )
 
 // A node forwards up to 256 changes to the leader at once. Refreshes must leave some of those for revocations and sign-ins.
@@ -28,7 +29,11 @@ func newRefreshQueue() *wait.Queue {
 
 // RequestContext ends with the route's time limit, and tells queues about the caller.
 func (x *Exchange) RequestContext() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(x.withCaller(x.server.life), cmp.Or(x.Route.Timeout, RequestTimeout))
+	ctx := x.withCaller(x.server.life)
+	if x.pending != nil {
+		ctx = state.WithGate(ctx, x.pending.admitCommand)
+	}
+	return context.WithTimeout(ctx, cmp.Or(x.Route.Timeout, RequestTimeout))
 }
 
 // withCaller tells queues about the caller. An administrator is no wait.Caller, and so keeps a place in a queue that turns a crowd away.

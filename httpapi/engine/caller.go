@@ -96,6 +96,7 @@ func (x *Exchange) identify() error {
 		claims, err = x.server.View.Verify(value, x.Now)
 	}
 	if err != nil {
+		x.tokenEnded = iam.CodeOf(err) == iam.InvalidToken && x.server.View.Keys().Genuine(string(value), x.Now)
 		x.refuseForged(value)
 		return err
 	}

@@ -41,9 +41,11 @@ type Exchange struct {
 
 	waiter     *wait.Caller       // nil until RequestContext needs it
 	admissions []quorum.Admission // what the request has counted toward rate limits
+	pending    *pendingLimit      // nil unless Route.MayEndAccess
 
-	presented string // the client_id that the caller named, true or not
-	proves    bool   // the access token is or should be bound to a key
+	presented  string // the client_id that the caller named, true or not
+	proves     bool   // the access token is or should be bound to a key
+	tokenEnded bool   // the access token has a valid signature, but has expired or was revoked
 
 	Form *form // of the body, where it is one
 
@@ -116,7 +118,7 @@ func (x *Exchange) call(h handler) {
 	}()
 	err := x.awaitServing()
 	if err == nil {
-		err = x.confirmMissing(h(x))
+		err = x.confirmMissing(x.settlePendingLimit(h(x)))
 	} else {
 		err = x.withClockAdvice(err)
 	}

@@ -71,16 +71,13 @@ func (x *Exchange) admitRouteAs(endsAccess bool) error {
 	if x.exemptsRoute() {
 		return nil
 	}
-	admit := x.admit
-	if endsAccess && x.server.Limiter != nil && x.server.Limits().API.IsDefault() {
-		admit = x.waive
-	}
 	switch x.Route.Limit {
 	case LimitAPI:
 		if x.server.hasOwnLimit(x.Caller) { // in place of the one for everybody
 			return x.admitOwn()
 		}
 		limit := x.server.Limits().API
+		admit := x.admitterFor(limit, endsAccess)
 		if x.Route.Revokes && (x.Caller.Claims != nil || x.Caller.Client != nil) { // no other traffic may hold up a logout or a lock-down
 			limit = limit.Named("revocations")
 		}
@@ -89,15 +86,34 @@ func (x *Exchange) admitRouteAs(endsAccess bool) error {
 		}
 		return admit(x.limitKey(), limit)
 	case LimitPage:
-		return admit(ratelimit.AddressKey(x.ip()), forPages(x.server.Limits().API, "pages"))
+		limit := x.server.Limits().API
+		admit := x.admitterFor(limit, endsAccess)
+		return admit(ratelimit.AddressKey(x.ip()), forPages(limit, "pages"))
 	case LimitRegister:
 		return x.admit(ratelimit.AddressKey(x.ip()), x.server.Limits().Register)
 	case LimitMail:
 		return x.admit(ratelimit.AddressKey(x.ip()), x.server.Limits().Mail)
 	case LimitPassword:
-		return x.admit(x.limitKey(), x.server.Limits().Login)
+		limit := x.server.Limits().Login
+		admit := x.admitterFor(limit, false)
+		return admit(x.limitKey(), limit)
 	}
 	return nil
+}
+
+// admitterFor chooses how a setting's limit applies to the request. Only a default limit makes exceptions.
+func (x *Exchange) admitterFor(setting ratelimit.Limit, endsAccess bool) func(string, ...ratelimit.Limit) error {
+	switch {
+	case x.server.Limiter == nil || x.Operator || !setting.IsDefault():
+		return x.admit
+	case endsAccess:
+		return x.waive
+	case x.tokenEnded: // the caller guesses nothing, and renews the token only after a 401
+		return x.waive
+	case x.Route.MayEndAccess && x.Caller.Claims != nil:
+		return x.admitPending
+	}
+	return x.admit
 }
 
 // requestsPerPage is how many requests a browser may make for each that a program is allowed: one click is several of them.

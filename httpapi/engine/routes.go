@@ -69,6 +69,10 @@ type Route struct {
 	Refuse func(*Exchange, error)
 
 	Doc Doc // what the OpenAPI document says beyond all that
+
+	// MayEndAccess exempts a request from the default limit if its command only takes access away. The handler then
+	// runs beyond the limit too, so it must change nothing before it calls State.Propose with the request's context.
+	MayEndAccess bool
 }
 
 // Group holds the path prefix and defaults that several routes share.

@@ -1,0 +1,138 @@
+package narrowing
+
+import (
+	"cmp"
+	"math"
+	"reflect"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// narrowsRow tells whether a row gives less access than before, and is otherwise the same. compare clears the fields
+// that it has judged or that follow from them, so a field that it does not know counts as another change.
+func narrowsRow[Row any](
+	e effect, id iam.ID, read func(*store.Reader, iam.ID) (Row, bool), compare func(d *difference, old, next *Row),
+) bool {
+	old, existed := read(e.before, id)
+	next, _ := read(e.after, id)
+
+	var d difference
+	compare(&d, &old, &next)
+	return existed && d.lost && !d.gained && reflect.DeepEqual(old, next)
+}
+
+func compareUsers(d *difference, old, next *iam.User) {
+	for _, id := range slices.Concat(next.Roles, next.Groups) {
+		oldTerms, _ := old.RecordedTerms(id)
+		nextTerms, _ := next.RecordedTerms(id)
+		compareEnds(d, &oldTerms.Until, &nextTerms.Until)
+	}
+	compareEnds(d, &old.ExpiresAt, &next.ExpiresAt)
+	comparePermissions(d, &old.Active, &next.Active)
+	comparePermissions(d, &old.Superuser, &next.Superuser)
+	compareGrants(d, &old.Roles, &next.Roles)
+	compareGrants(d, &old.Groups, &next.Groups)
+
+	ignore(&old.Memberships, &next.Memberships)
+	ignore(&old.Hold, &next.Hold)
+	ignore(&old.OwningDirectory, &next.OwningDirectory) // the first change fills it in for old accounts
+	ignore(&old.SignedOutAtEnd, &next.SignedOutAtEnd)
+	ignore(&old.UpdatedAt, &next.UpdatedAt)
+	ignore(&old.Version, &next.Version)
+}
+
+func compareClients(d *difference, old, next *iam.Client) {
+	comparePermissions(d, &old.Active, &next.Active)
+	comparePermissions(d, &old.Trusted, &next.Trusted)
+	compareRestrictions(d, &old.SecondFactor, &next.SecondFactor)
+	compareGrants(d, &old.Scopes, &next.Scopes)
+	compareGrants(d, &old.ServiceRoles, &next.ServiceRoles)
+	compareGrants(d, &old.RedirectURIs, &next.RedirectURIs)
+	compareGrants(d, &old.OpenPaths, &next.OpenPaths)
+	compareAllowLists(d, &old.AllowedIPs, &next.AllowedIPs)
+
+	oldAllowed := slices.Concat(old.AllowedRoles, old.AllowedGroups)
+	nextAllowed := slices.Concat(next.AllowedRoles, next.AllowedGroups)
+	compareAllowLists(d, &oldAllowed, &nextAllowed)
+
+	ignore(&old.AllowedRoles, &next.AllowedRoles)
+	ignore(&old.AllowedGroups, &next.AllowedGroups)
+	ignore(&old.Hold, &next.Hold)
+	ignore(&old.Generation, &next.Generation)
+	ignore(&old.SessionsFrom, &next.SessionsFrom)
+	ignore(&old.UpdatedAt, &next.UpdatedAt)
+	ignore(&old.Version, &next.Version)
+}
+
+func compareGroups(d *difference, old, next *iam.Group) {
+	compareGrants(d, &old.Roles, &next.Roles)
+	compareGrants(d, &old.Parents, &next.Parents)
+	compareGrants(d, &old.ManagedBy, &next.ManagedBy)
+
+	ignore(&old.UpdatedAt, &next.UpdatedAt)
+	ignore(&old.Version, &next.Version)
+}
+
+func compareRoles(d *difference, old, next *iam.Role) {
+	compareGrants(d, &old.Scopes, &next.Scopes)
+	compareRestrictions(d, &old.SecondFactor, &next.SecondFactor)
+
+	ignore(&old.UpdatedAt, &next.UpdatedAt)
+	ignore(&old.Version, &next.Version)
+}
+
+func compareProviders(d *difference, old, next *iam.Provider) {
+	compareRestrictions(d, &old.Disabled, &next.Disabled)
+	compareAllowLists(d, &old.Organizations, &next.Organizations)
+
+	ignore(&old.SignOut, &next.SignOut)
+	ignore(&old.Version, &next.Version)
+}
+
+// difference says in which directions access has changed.
+type difference struct{ lost, gained bool }
+
+func (d *difference) add(lost, gained bool) {
+	d.lost = d.lost || lost
+	d.gained = d.gained || gained
+}
+
+// comparePermissions is for a switch that gives access while it is on.
+func comparePermissions(d *difference, old, next *bool) {
+	d.add(*old && !*next, *next && !*old)
+	ignore(old, next)
+}
+
+// compareRestrictions is for a switch that gives access while it is off.
+func compareRestrictions(d *difference, old, next *bool) { comparePermissions(d, next, old) }
+
+// compareGrants is for a list in which each entry gives access.
+func compareGrants[T comparable](d *difference, old, next *[]T) {
+	d.add(len(iam.Without(*old, *next)) > 0, len(iam.Without(*next, *old)) > 0)
+	ignore(old, next)
+}
+
+// compareAllowLists is for a list that admits everybody while it is empty.
+func compareAllowLists[T comparable](d *difference, old, next *[]T) {
+	if len(*old) > 0 && len(*next) > 0 {
+		compareGrants(d, old, next)
+		return
+	}
+	d.add(len(*next) > 0, len(*old) > 0)
+	ignore(old, next)
+}
+
+// compareEnds is for the time at which access ends. Zero means never.
+func compareEnds(d *difference, old, next *iam.Time) {
+	order := cmp.Compare(cmp.Or(*next, math.MaxInt64), cmp.Or(*old, math.MaxInt64))
+	d.add(order < 0, order > 0)
+	ignore(old, next)
+}
+
+// ignore clears a field in both rows.
+func ignore[T any](old, next *T) {
+	var zero T
+	*old, *next = zero, zero
+}
