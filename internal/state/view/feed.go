@@ -18,6 +18,6 @@ func (m *memory) takeFeedTerm(term iam.FeedTerm) {
 	old := m.feed.Swap(&term)
 	if old == nil || term.ValidUntil < old.ValidUntil || term.Extensions != old.Extensions ||
 		(old.ValidUntil.Sub(term.AsOf) <= iam.MaxTokenLifetime && *old != term) {
-		m.rights.general.Add(1)
+		m.rights.outdateEverybody()
 	}
 }

@@ -52,7 +52,7 @@ func (m *memory) recall(s *sighting, raw []byte, now iam.Time) (outdated *rememb
 	return nil, true
 }
 
-func (m *memory) current(t *remembered) bool { return t != nil && t.stamp == m.rights.stamp(t.slot) }
+func (m *memory) current(t *remembered) bool { return t != nil && t.stamp == m.rights.stampOf(t) }
 
 // outlivedAnswer tells whether a token is still within its lifetime, but past the access.Deadline of its answer. It has to be assessed
 // again, because it may still be good with fewer roles. That needs no command, so every node does it on time.

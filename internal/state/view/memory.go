@@ -58,6 +58,17 @@ func (k cut) kills(c *token.Claims) bool {
 	return c.ClientGeneration < k.generation
 }
 
+// clientVersion changes with everything in a client's row but its usage counters.
+type clientVersion struct {
+	id                  iam.ID
+	version, generation uint64
+	active              bool
+}
+
+func versionOf(c *iam.Client) clientVersion {
+	return clientVersion{c.ID, c.Version, c.Generation, c.Active}
+}
+
 // tokenKey is a fixed-size form of a jti, so that it can be stored inline in a cache entry.
 type tokenKey [16]byte
 
@@ -83,8 +94,9 @@ func newMemory(s *store.Store, c Config) *memory {
 
 // take follows one changed row. It tells whether keys or settings changed, which readers see only
 // after the whole batch.
-func (m *memory) take(row any, deleted bool) (rebuild bool) {
-	switch r := row.(type) {
+func (m *memory) take(c store.Change) (rebuild bool) {
+	deleted := c.Deleted
+	switch r := c.Row.(type) {
 	case iam.Revocation:
 		m.revoke(r, deleted)
 	case iam.Client:
@@ -102,8 +114,8 @@ func (m *memory) take(row any, deleted bool) (rebuild bool) {
 		}
 		// Usage counters also write the row, but leave these fields alone. Increment after updating the map, because assessing a token reads
 		// both.
-		if deleted || !known || old.Version != r.Version || old.Generation != r.Generation || old.Active != r.Active {
-			m.rights.general.Add(1)
+		if deleted || !known || versionOf(old) != versionOf(&r) {
+			m.rights.outdateClient(r.ClientID)
 		}
 	case iam.User:
 		m.rights.userChanged(r, deleted)
@@ -116,10 +128,14 @@ func (m *memory) take(row any, deleted bool) (rebuild bool) {
 			m.rights.outdatePerson(r.User)
 		}
 	case iam.Role, iam.Scope, iam.Group, iam.Provider:
-		m.rights.general.Add(1)
+		if c.HoldersOnly { // see outdateAffectedPeople
+			m.rights.general.Add(1)
+		} else {
+			m.rights.outdateEverybody()
+		}
 	case iam.RuleMarks:
 		if r.Subject.IsZero() { // a feed can move these without changing the settings
-			m.rights.general.Add(1)
+			m.rights.outdateEverybody()
 		}
 	case iam.FeedTerm:
 		m.takeFeedTerm(r)
@@ -155,7 +171,7 @@ func (m *memory) revoke(r iam.Revocation, deleted bool) {
 		put(m.ended, r.Subject, r.Before.Unix(), deleted)
 	case iam.RevokedClient:
 		put(m.byClients, r.Subject, cut{r.Index, r.Before.Unix()}, deleted)
-		m.rights.general.Add(1) // see remembered.settle
+		m.rights.outdateClient(r.Subject) // see remembered.settle
 	}
 }
 
@@ -223,7 +239,7 @@ func load(s *store.Store, c Config) (*memory, error) {
 	m.keys.Remembering(int(c.Bytes / genuineShare))
 	m.seen = token.NewIDSet(int(c.Bytes / seenShare))
 	if err := s.View(func(r *store.Reader) error {
-		r.EachHot(func(row any) { m.take(row, false) })
+		r.EachHot(func(row any) { m.take(store.Change{Row: row}) })
 		return nil
 	}); err != nil {
 		return nil, err

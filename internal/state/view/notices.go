@@ -109,12 +109,12 @@ type noticeBuilder struct {
 	after uint64
 }
 
-// take is memory.take that also adds to the notice. Whatever makes this node look at all tokens anew empties the caches of callers too,
+// take is memory.take that also adds to the notice. Whatever moves rights.general or replaces the cache empties the caches of callers,
 // unless it is known to concern a single client.
-func (n *noticeBuilder) take(m *memory, row any, deleted bool) (rebuild bool) {
-	clientID, ofOneClient := m.onlyClientOf(row)
+func (n *noticeBuilder) take(m *memory, c store.Change) (rebuild bool) {
+	clientID, ofOneClient := m.onlyClientOf(c.Row)
 	before := m.rights.general.Load()
-	rebuild = m.take(row, deleted)
+	rebuild = m.take(c)
 	general := rebuild || m.rights.general.Load() != before
 	switch {
 	case n.Clear || len(n.Tags) > maxNoticeTags:
@@ -123,7 +123,7 @@ func (n *noticeBuilder) take(m *memory, row any, deleted bool) (rebuild bool) {
 	case general:
 		n.Clear = true
 	default:
-		tag, known := n.tagOf(row, deleted)
+		tag, known := n.tagOf(c.Row, c.Deleted)
 		if n.Clear = !known; tag != "" {
 			n.Tags = append(n.Tags, tag)
 		}

@@ -23,7 +23,12 @@ type visit struct {
 type admission struct {
 	admitted bool
 	stamp    uint64
+	reader   clientVersion
 	until    iam.Time // when a membership of the person ends; 0 = never
+}
+
+func (a admission) holds(reader *iam.Client, stamp uint64, now iam.Time) bool {
+	return a.stamp == stamp && a.reader == versionOf(reader) && (a.until == 0 || now < a.until)
 }
 
 type admissions = concurrentMap[visit, admission]
@@ -34,17 +39,17 @@ func newAdmissions() admissions { return newConcurrentMap[visit, admission]() }
 // one reader, and so need no entry in admissions.
 type firstReader = atomic.Pointer[iam.Client]
 
-func (t *remembered) isAdmittedBy(reader *iam.Client, stamp uint64) bool {
-	if t.admittedBy == nil || t.stamp != stamp {
-		return false
-	}
+func (t *remembered) isAdmittedBy(reader *iam.Client) bool {
 	first := t.admittedBy.Load()
-	return first != nil && first.ID == reader.ID
+	return first != nil && versionOf(first) == versionOf(reader)
 }
 
 // keepFirstReader tells whether the token now remembers the admission.
 func (t *remembered) keepFirstReader(reader *iam.Client, found admission) bool {
-	return t.admittedBy != nil && found == admission{admitted: true, stamp: t.stamp} && t.admittedBy.CompareAndSwap(nil, reader)
+	first := t.admittedBy.Load()
+	isFree := first == nil || first.ID == reader.ID
+	lasts := found.admitted && found.until == 0 && found.reader == versionOf(reader)
+	return isFree && lasts && t.admittedBy.CompareAndSwap(first, reader)
 }
 
 // tells decides whether introspection reports a valid token as active to reader, which may be nil. If that requires reading the store and
@@ -63,12 +68,13 @@ func (v *View) tells(reader *iam.Client, t *remembered, now iam.Time, mayWait bo
 		return false, true
 	}
 	m := v.memory.Load()
-	stamp := m.rights.stamp(t.slot) // before the state is read, so that a change meanwhile makes it outdated
-	if t.isAdmittedBy(reader, stamp) {
+	// Both before the state is read, so that a change meanwhile makes the result outdated.
+	stamp, remembers := m.rights.personStamp(t.slot), t.admittedBy != nil && m.current(t)
+	if remembers && t.isAdmittedBy(reader) {
 		return true, true
 	}
 	key := visit{t.subject(), reader.ID, access.StrengthOfToken(c.ACR, c.AMR).ACR}
-	if known, ok := m.admissions.Load(key); ok && known.stamp == stamp && (known.until == 0 || now < known.until) {
+	if known, ok := m.admissions.Load(key); ok && known.holds(reader, stamp, now) {
 		return known.admitted, true
 	}
 	if !mayWait {
@@ -79,7 +85,7 @@ func (v *View) tells(reader *iam.Client, t *remembered, now iam.Time, mayWait bo
 	if err != nil {
 		return false, true
 	}
-	if !t.keepFirstReader(reader, found) {
+	if !remembers || !t.keepFirstReader(reader, found) {
 		m.keepAdmission(key, found, v.Remembered)
 	}
 	return found.admitted, true
@@ -96,12 +102,13 @@ func (m *memory) admitVisit(key visit, stamp uint64, now iam.Time) (admission, e
 		entry := access.Entry{Occasion: access.Delegation, User: u, Client: &reader, Strength: access.Strength{ACR: key.acr}}
 		found.admitted = exists && access.Admit(access.Moment{State: r, Now: now, Version: access.Latest}, entry) == access.Admitted
 		found.until = u.NextMembershipEnd(now)
+		found.reader = versionOf(&reader)
 		return nil
 	})
 	return found, err
 }
 
-// keepAdmission remembers at most so many decisions, of about 150 bytes each. Then it begins anew.
+// keepAdmission remembers at most so many decisions, of about 200 bytes each. Then it begins anew.
 func (m *memory) keepAdmission(key visit, found admission, most int) {
 	if m.admissions.Size() >= most {
 		m.admissions.Clear()

@@ -28,6 +28,10 @@ type rights struct {
 	seen    map[uint32]uint64 // the highest user version per slot; used only by the committing goroutine
 	roles   concurrentMap[iam.ID, role]
 	origins atomic.Pointer[webOrigins]
+
+	// A person's own token depends on these counters instead of general; see stamps.go.
+	everybody atomic.Uint64
+	clients   [clientSlots]atomic.Uint32
 }
 
 // role is an expanded role, cached at one value of rights.general.
@@ -49,11 +53,6 @@ func newRights(s *store.Store, cacheBytes int64) *rights {
 func (r *rights) slotOf(id iam.ID) uint32 {
 	return binary.BigEndian.Uint32(id[12:]) % uint32(len(r.people))
 }
-
-func (r *rights) outdatePerson(id iam.ID) { r.people[r.slotOf(id)].Add(1) }
-
-// stamp changes with every change that affects a slot's tokens. A sum is enough, because the counters never decrease.
-func (r *rights) stamp(slot uint32) uint64 { return r.general.Load() + uint64(r.people[slot].Load()) }
 
 // userChanged invalidates a user's cached tokens. Logins also write the row, but leave Version unchanged.
 func (r *rights) userChanged(u iam.User, deleted bool) {

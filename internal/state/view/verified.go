@@ -18,22 +18,23 @@ var seed = maphash.MakeSeed()
 // With many tokens, a look-up mostly waits for memory. That is why this struct holds only what every look-up reads, in
 // 128 bytes, and the rest is in details.
 type remembered struct {
-	text    string // the token, followed by the answer while it is alive
-	slot    uint32 // counter of its subject: see rights
-	raw     uint16 // length of the token, at most token.MaxBytes
-	service bool
-	common  bool   // for every client without audiences of its own: see concerns
-	revoked bool   // found to be dead at the stamp
-	derived bool   // from another token, with which it dies
-	shared  bool   // a kind, whose digest is all of the text: see kinds.go
-	stamp   uint64 // all of this is valid until the stamp changes: see rights
-	issued  int64
-	expires int64
-	key     tokenKey // of its jti
-	details *details // of a kind: without the personal claims
-	kind    *kind    // nil in a token
-	session iam.ID
-	client  string // client_id
+	text       string // the token, followed by the answer while it is alive
+	slot       uint32 // counter of its subject: see rights
+	raw        uint16 // length of the token, at most token.MaxBytes
+	clientSlot uint16 // counter of its client, or anyClient
+	service    bool
+	common     bool   // for every client without audiences of its own: see concerns
+	revoked    bool   // found to be dead at the stamp
+	derived    bool   // from another token, with which it dies
+	shared     bool   // a kind, whose digest is all of the text: see kinds.go
+	stamp      uint64 // all of this is valid until the stamp changes: see rights
+	issued     int64
+	expires    int64
+	key        tokenKey // of its jti
+	details    *details // of a kind: without the personal claims
+	kind       *kind    // nil in a token
+	session    iam.ID
+	client     string // client_id
 
 	admittedBy *firstReader // shared by a kind and its tokens; nil for an API key
 }
@@ -56,9 +57,10 @@ func (t *remembered) subject() string {
 // settle copies from the claims what each look-up needs, and checks once what can only change with the stamp. A new
 // epoch comes with a new memory.
 func (t *remembered) settle(m *memory) {
-	t.stamp = m.rights.stamp(t.slot) // read first, so that a change meanwhile makes it outdated
-	t.admittedBy = new(firstReader)
 	c := &t.details.claims
+	t.clientSlot = clientSlotOfToken(c)
+	t.stamp = m.rights.stampOf(t) // read first, so that a change meanwhile makes it outdated
+	t.admittedBy = new(firstReader)
 	t.expires, t.session, t.client, t.service = t.details.expires, c.SessionID, c.ClientID, c.Type == token.TypeService
 	t.issued = c.IssuedAt
 	t.common = len(c.Audience) == 0 || slices.ContainsFunc(c.Audience, m.isOwn)

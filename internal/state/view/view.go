@@ -81,16 +81,21 @@ func (v *View) Commit(changes []store.Change) { v.commit(changes, nil) }
 
 func (v *View) commit(changes []store.Change, notice *noticeBuilder) {
 	next, rebuild := *v.memory.Load(), false
+	general := next.rights.general.Load()
 	for _, c := range changes {
 		if c.Unreferenced { // the change that refers to it will outdate the answers
 			continue
 		}
 		if notice == nil {
-			rebuild = next.take(c.Row, c.Deleted) || rebuild
+			rebuild = next.take(c) || rebuild
 		} else {
-			rebuild = notice.take(&next, c.Row, c.Deleted) || rebuild
+			rebuild = notice.take(&next, c) || rebuild
 		}
 	}
+	if next.rights.general.Load() != general {
+		next.rights.outdateAffectedPeople(changes)
+	}
+
 	if !rebuild {
 		return
 	}
