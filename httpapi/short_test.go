@@ -226,6 +226,8 @@ func shortPathAgrees(s *shortStack) {
 		"verify a foreign token":      wire(verifying, "", bearerHeader(foreign)),
 		"verify scopes":               wire(verifying+"?scope=read:profile%20write:profile&scope=read%3Aprofile", "", user),
 		"verify an audience":          wire(verifying+"?audience=https://shop.example", "", bearerHeader(foreign)),
+		"verify as nginx asks":        wire(verifying+"?application=ruled&mode=check", "", user, "X-Forwarded-Host: ruled.example", "X-Forwarded-Uri: /a"),
+		"verify as Caddy asks":        wire(verifying+"?application=shop&mode=forward", "", bearerHeader(s.service), "X-Forwarded-Host: shop.example"),
 		"verify a client's own rules": wire(verifying, "", bearerHeader(admitted)),
 	} {
 		s.agree(name, request, true)
@@ -264,6 +266,8 @@ func shortPathAgrees(s *shortStack) {
 		"verify with an own claim": wire(verifying, "", user, "X_Auth_Claim_Mail: a@example.org"),
 		"verify another audience":  wire(verifying+"?audience=https://shop.example", "", user),
 		"verify for rules":         wire(verifying+"?audience=ruled", "", bearerHeader(admitted)),
+		"verify and explain":       wire(verifying+"?application=ruled&mode=explain", "", user),
+		"verify two applications":  wire(verifying+"?application=ruled&application=shop", "", user),
 		"verify an application":    wire(verifying+"?application=ruled", "", bearerHeader(s.service)),
 		"verify with a body":       wire(verifying, "x", user),
 		"verify as DPoP":           wire(verifying, "", "Authorization: DPoP "+raw),

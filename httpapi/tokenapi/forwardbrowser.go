@@ -53,8 +53,8 @@ func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
 	case visitor == nil:
 		return false, nil
 	}
-	if visitor.Browser.Shared {
-		a.noteSharedComputer(ctx, x, visitor.Browser)
+	if visitor.Browser != nil {
+		a.noteSharedComputer(ctx, x, *visitor.Browser)
 	}
 	x.Caller.Claims = visitor.Claims
 	verified, err := a.verify(ctx, x, engine.Nothing{})

@@ -23,9 +23,7 @@ func (a *API) applyAccessRules(x *engine.Exchange, audience string) error {
 			x.Diagnosis().About(user)
 			return err
 		}
-		if app.Registrant == "" && (x.Caller.Claims.Type != token.TypeService || x.Caller.Claims.ClientID != app.ClientID) { // its own token is counted already
-			a.OAuth.UsedApplication(app, x.Now)
-		}
+		a.countUse(app, x.Caller.Claims, x.Now)
 		for _, claim := range app.Claims {
 			if i == len(apps)-1 { // also without a value, like the other headers
 				x.HTTP.Response.Header.Set(claim.Header(), claimHeader(claims.Texts(mapped[claim.Name])))
@@ -33,6 +31,12 @@ func (a *API) applyAccessRules(x *engine.Exchange, audience string) error {
 		}
 	}
 	return nil
+}
+
+func (a *API) countUse(app *iam.Client, c *token.Claims, now iam.Time) {
+	if app.Registrant == "" && (c.Type != token.TypeService || c.ClientID != app.ClientID) { // its own token is counted already
+		a.OAuth.UsedApplication(app, now)
+	}
 }
 
 // forwardedApps returns the applications whose rules apply. The claims are those of the last one.

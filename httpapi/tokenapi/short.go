@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 )
 
 // The short paths of introspect and verify: see engine.Plain. Each returns false for all but the usual requests that succeed.
@@ -63,22 +64,59 @@ func (a *API) introspectKnown(p *engine.Plain, raw []byte) (known bool) {
 	return known && a.View.Damage() == nil
 }
 
-// verifyShort is verify where no application has rules or claims for the request.
+// verifyShort is verify for a token that the node already knows to be admitted.
 func (a *API) verifyShort(p *engine.Plain) bool {
-	claims, named := p.Caller.Claims, false
-	for key, value := range p.Query.All() {
-		switch {
-		case string(key) == "scope" && grantsAll(claims.Scope, value):
-		case string(key) == "audience" && !named && a.isPlainAudience(claims, value):
-			named = true
-		default:
+	claims := p.Caller.Claims
+	app, namesAudience, ok := a.checkShortQuery(p)
+	if !ok {
+		return false
+	}
+
+	if client, known := a.View.Client(claims.ClientID); known {
+		lacksAudience := client.ThirdParty && !namesAudience
+		needsClaimHeaders := app == nil && len(client.Claims) > 0
+		if lacksAudience || needsClaimHeaders {
 			return false
 		}
 	}
-	if client, known := a.View.Client(claims.ClientID); known && (client.ThirdParty && !named || len(client.Claims) > 0) {
+
+	if !renderVerified(p, claims) {
 		return false
 	}
-	return renderVerified(p, claims)
+
+	// This comes last, because the general path would count the request again.
+	if app != nil {
+		a.countUse(app, claims, p.Now)
+	}
+	return true
+}
+
+// checkShortQuery tells whether the token is known to meet all that the query requires. app is nil if the query names
+// no application. Any other parameter, such as tokens=ignore, needs the general path.
+func (a *API) checkShortQuery(p *engine.Plain) (app *iam.Client, namesAudience, ok bool) {
+	claims := p.Caller.Claims
+	for key, value := range p.Query.All() {
+		isMet := false
+		switch {
+		case string(key) == "mode":
+			mode := hosted.ProxyMode(value)
+			isMet = mode == hosted.ProxyModeCheck || mode == hosted.ProxyModeForward
+		case string(key) == "scope":
+			isMet = grantsAll(claims.Scope, value)
+		case string(key) == "audience" && !namesAudience:
+			namesAudience = true
+			isMet = a.isPlainAudience(claims, value)
+		case string(key) == "application" && app == nil:
+			app, _ = a.View.Client(string(value))
+			isPlain := app != nil && len(app.Claims) == 0 && len(app.OpenPaths) == 0
+			isMet = isPlain && a.OAuth.AdmitsKnown(claims, app, p.Now)
+		}
+
+		if !isMet {
+			return nil, false, false
+		}
+	}
+	return app, namesAudience, true
 }
 
 func grantsAll(held []string, wanted []byte) bool {

@@ -8,39 +8,86 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// AdmitForwarded applies the access rules of an application behind a proxy to a valid token, which may have been issued through another
-// client. It returns the application's mapped claims.
+// AdmitForwarded applies the access rules of an application behind a proxy to a valid token, which may have been
+// issued through another client. It returns the application's mapped claims.
 func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[string]any, err error) {
-	own := c.ClientID == app.ClientID // the view has admitted it then
-	switch {
-	case !app.Active:
-		return nil, iam.Errorf(iam.Forbidden, "The application is disabled.").Because(iam.CauseClientDisabled)
-	case c.Type == token.TypeService && !own && (app.Restricted() || app.SecondFactor):
-		return nil, iam.Errorf(iam.Forbidden, "The application is limited to users who have a certain role, group or second factor. "+
-			"This token or API key does not belong to a user, so it is refused.")
-	case c.APIKey && c.Type == token.TypeAccess && c.ClientID != "" && !own:
-		return nil, iam.Errorf(iam.Forbidden, "The API key is for another application.")
-	case c.Type == token.TypeService, !app.HasAccessRules(), own && len(app.Claims) == 0:
+	if err := checkForwardedToken(c, app); err != nil {
+		return nil, err
+	}
+	if !dependsOnUser(c, app) {
 		return nil, nil
 	}
-	id, _ := iam.ParseID(c.Subject) // the view has found its user
-	err = s.State.Read(func(r *store.Reader) error {
+
+	// The view has neither the mapped claims nor the reason for a refusal.
+	if len(app.Claims) == 0 && s.View.Admits(app, c, s.Now()) {
+		return nil, nil
+	}
+
+	err = s.State.Read(func(r *store.Reader) (err error) {
 		r.ShareRows()
-		user, exists := r.User(id)
-		if !exists {
-			return access.UnknownUser.Refusal(user)
-		}
-		if !own {
-			if decision := s.admitDelegated(r, user, app, c); decision != access.Admitted {
-				return iam.Errorf(iam.Forbidden, "%s", explainForwardRefusal(decision)).Because(iam.Cause(decision))
-			}
-		}
-		if len(app.Claims) > 0 {
-			mapped = claims.Mapped(r, new(access.Resolve(r, user)), app)
-		}
-		return nil
+		mapped, err = s.admitForwardedUser(r, c, app)
+		return err
 	})
 	return mapped, err
+}
+
+// AdmitsKnown tells whether AdmitForwarded is sure to succeed, without reading the store. False is not a refusal.
+func (s *Service) AdmitsKnown(c *token.Claims, app *iam.Client, now iam.Time) bool {
+	if checkForwardedToken(c, app) != nil {
+		return false
+	}
+	return !dependsOnUser(c, app) || s.View.AdmitsKnown(app, c, now)
+}
+
+// checkForwardedToken returns the refusals that follow from the token and the application alone.
+func checkForwardedToken(c *token.Claims, app *iam.Client) error {
+	isForOtherClient := c.ClientID != app.ClientID
+	requiresUser := app.Restricted() || app.SecondFactor
+	isKeyForOneClient := c.APIKey && c.Type == token.TypeAccess && c.ClientID != ""
+
+	switch {
+	case !app.Active:
+		return iam.Errorf(iam.Forbidden, "The application is disabled.").Because(iam.CauseClientDisabled)
+	case c.Type == token.TypeService && isForOtherClient && requiresUser:
+		return iam.Errorf(iam.Forbidden,
+			"The application is limited to users who have a certain role, group or second factor. "+
+				"This token or API key does not belong to a user, so it is refused.")
+	case isKeyForOneClient && isForOtherClient:
+		return iam.Errorf(iam.Forbidden, "The API key is for another application.")
+	}
+	return nil
+}
+
+// dependsOnUser tells whether the application has rules or claims that remain to be applied to the token's user.
+func dependsOnUser(c *token.Claims, app *iam.Client) bool {
+	switch {
+	case c.Type == token.TypeService:
+		return false
+	case c.ClientID == app.ClientID: // a token is valid only while its own client admits the user
+		return len(app.Claims) > 0
+	}
+	return app.HasAccessRules()
+}
+
+// admitForwardedUser is the part of AdmitForwarded that reads the store.
+func (s *Service) admitForwardedUser(r *store.Reader, c *token.Claims, app *iam.Client) (map[string]any, error) {
+	id, _ := iam.ParseID(c.Subject) // the token is valid, so its subject is a user's ID
+	user, exists := r.User(id)
+	if !exists {
+		return nil, access.UnknownUser.Refusal(user)
+	}
+
+	if c.ClientID != app.ClientID {
+		if decision := s.admitDelegated(r, user, app, c); decision != access.Admitted {
+			return nil, iam.Errorf(iam.Forbidden, "%s", explainForwardRefusal(decision)).Because(iam.Cause(decision))
+		}
+	}
+
+	if len(app.Claims) == 0 {
+		return nil, nil
+	}
+	subject := access.Resolve(r, user)
+	return claims.Mapped(r, &subject, app), nil
 }
 
 func explainForwardRefusal(decision access.Decision) string {

@@ -30,12 +30,13 @@ type memory struct {
 	// verified caches the tokens verified under these keys and settings. It is replaced when they change, so no result outlives them.
 	verified *verified
 	recent   *verified // the tokens of a kind that are asked about most
+	cookies  *verified // a table of their own, so that the digest of a cookie cannot pass as a token
 	common   *commonDetails
 	seen     *token.IDSet // the jtis of people's tokens that were presented
 	apiKeys  knownKeys
 	rights   *rights
 
-	admissions admissions // by the rules of applications that introspect the tokens of others
+	admissions admissions // by the rules of applications that are shown the tokens of others
 
 	tokens    *revokedIDs
 	sessions  *revokedIDs
@@ -95,6 +96,8 @@ func newMemory(s *store.Store, c Config) *memory {
 // take follows one changed row. It tells whether keys or settings changed, which readers see only
 // after the whole batch.
 func (m *memory) take(c store.Change) (rebuild bool) {
+	m.rights.outdateCookies(c.Row)
+
 	deleted := c.Deleted
 	switch r := c.Row.(type) {
 	case iam.Revocation:
@@ -266,6 +269,7 @@ func (m *memory) rebuilt(c Config) (*memory, error) {
 	next.keys = keys.Marked(c.Marks).RememberingAs(m.keys).Announcing(c.Signed)
 	next.recent = newVerified(min(max(1, c.Remembered/recentShare), maxRecent), c.Bytes/recentShare)
 	next.verified = newVerified(c.Remembered, c.Bytes-next.recent.most)
+	next.cookies = newVerified(max(1, 2*c.Remembered/cookieShare), c.Bytes/cookieShare) // their entries are smaller
 	next.apiKeys, next.admissions = newKnownKeys(), newAdmissions()
 	next.inForce = m.settings.Over(c.Own)
 	next.web = parseWebLists(next.inForce.Web)

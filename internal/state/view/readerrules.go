@@ -14,9 +14,14 @@ import (
 
 // visit is a person who presents another client's token to an application.
 type visit struct {
-	subject string
-	reader  iam.ID
-	acr     string
+	user   iam.ID
+	reader iam.ID
+	acr    string
+}
+
+func visitOf(subject string, reader *iam.Client, c *token.Claims) visit {
+	user, _ := iam.ParseID(subject) // the token was found good, so it names a user
+	return visit{user, reader.ID, access.StrengthOfToken(c.ACR, c.AMR).ACR}
 }
 
 // admission is what the rules of an application said about a visit at a stamp; see rights.
@@ -67,28 +72,60 @@ func (v *View) tells(reader *iam.Client, t *remembered, now iam.Time, mayWait bo
 	if c.Type == token.TypeService || (c.APIKey && c.ClientID != "") { // the second is a key for another application
 		return false, true
 	}
+
 	m := v.memory.Load()
-	// Both before the state is read, so that a change meanwhile makes the result outdated.
-	stamp, remembers := m.rights.personStamp(t.slot), t.admittedBy != nil && m.current(t)
-	if remembers && t.isAdmittedBy(reader) {
+	if t.admittedBy == nil || !m.current(t) || !m.mayCacheAdmissions(now) {
+		return v.decideVisit(m, reader, visitOf(t.subject(), reader, c), nil, now, mayWait)
+	}
+	if t.isAdmittedBy(reader) {
 		return true, true
 	}
-	key := visit{t.subject(), reader.ID, access.StrengthOfToken(c.ACR, c.AMR).ACR}
-	if known, ok := m.admissions.Load(key); ok && known.holds(reader, stamp, now) {
+	return v.decideVisit(m, reader, visitOf(t.subject(), reader, c), t, now, mayWait)
+}
+
+// Admits tells whether the rules of an application admit the person of a valid token from another client.
+func (v *View) Admits(app *iam.Client, c *token.Claims, now iam.Time) bool {
+	admitted, _ := v.decideVisit(v.memory.Load(), app, visitOf(c.Subject, app, c), nil, now, true)
+	return admitted
+}
+
+// AdmitsKnown is Admits for a caller that must not wait. It also returns false if the answer is not cached.
+func (v *View) AdmitsKnown(app *iam.Client, c *token.Claims, now iam.Time) bool {
+	admitted, _ := v.decideVisit(v.memory.Load(), app, visitOf(c.Subject, app, c), nil, now, false)
+	return admitted
+}
+
+// decideVisit answers from the admissions, or else from the store. A new answer is kept with the token if possible.
+// The token must be current, or nil.
+func (v *View) decideVisit(
+	m *memory, reader *iam.Client, key visit, t *remembered, now iam.Time, mayWait bool,
+) (admitted, decided bool) {
+	stamp := m.rights.personStamp(m.rights.slotOf(key.user))
+	mayCache := m.mayCacheAdmissions(now)
+	if known, ok := m.admissions.Load(key); ok && mayCache && known.holds(reader, stamp, now) {
 		return known.admitted, true
 	}
 	if !mayWait {
 		return false, false
 	}
+
 	v.misses.Add(1)
 	found, err := m.admitVisit(key, stamp, now)
 	if err != nil {
 		return false, true
 	}
-	if !remembers || !t.keepFirstReader(reader, found) {
+
+	if mayCache && (t == nil || !t.keepFirstReader(reader, found)) {
 		m.keepAdmission(key, found, v.Remembered)
 	}
 	return found.admitted, true
+}
+
+// mayCacheAdmissions is false while the store is damaged, or a site's clock is behind its feed. Both change the answer
+// about a visit or a cookie, although no row is written.
+func (m *memory) mayCacheAdmissions(now iam.Time) bool {
+	term := m.feed.Load()
+	return m.rights.store.Damage() == nil && (term == nil || !term.ClockBehind(now))
 }
 
 func (m *memory) admitVisit(key visit, stamp uint64, now iam.Time) (admission, error) {
@@ -96,11 +133,11 @@ func (m *memory) admitVisit(key visit, stamp uint64, now iam.Time) (admission, e
 	err := m.rights.store.View(func(r *store.Reader) error {
 		r.SetNow(now)
 		r.ShareRows()
-		id, _ := iam.ParseID(key.subject) // the token was found good, so it names a user
-		u, _ := r.User(id)
+		u, _ := r.User(key.user)
 		reader, exists := r.Client(key.reader) // the caller's copy may be older than the stamp
 		entry := access.Entry{Occasion: access.Delegation, User: u, Client: &reader, Strength: access.Strength{ACR: key.acr}}
-		found.admitted = exists && access.Admit(access.Moment{State: r, Now: now, Version: access.Latest}, entry) == access.Admitted
+		moment := access.Moment{State: r, Now: now, Version: access.Latest, Settings: func() iam.Settings { return m.inForce }}
+		found.admitted = exists && access.Admit(moment, entry) == access.Admitted
 		found.until = u.NextMembershipEnd(now)
 		found.reader = versionOf(&reader)
 		return nil

@@ -13,7 +13,7 @@ import (
 )
 
 // Users are spread over slots, each of which has a change counter. Changing a user invalidates the cached tokens of everybody in that slot,
-// so the slots grow with the cache. maxSlots keeps them from taking more than 4 MiB of an idle node.
+// so the slots grow with the cache. maxSlots keeps them from taking more than 8 MiB of an idle node.
 const (
 	cacheBytesPerSlot = 2 << 10
 	maxSlots          = 1 << 20
@@ -32,6 +32,10 @@ type rights struct {
 	// A person's own token depends on these counters instead of general; see stamps.go.
 	everybody atomic.Uint64
 	clients   [clientSlots]atomic.Uint32
+
+	// A website's cookie depends on these as well; see outdateCookies.
+	allCookies atomic.Uint64
+	cookies    []atomic.Uint32 // in the same slots as people
 }
 
 // role is an expanded role, cached at one value of rights.general.
@@ -41,11 +45,13 @@ type role struct {
 }
 
 func newRights(s *store.Store, cacheBytes int64) *rights {
+	slots := min(cacheBytes/cacheBytesPerSlot+1, maxSlots)
 	return &rights{
-		store:  s,
-		people: make([]atomic.Uint32, min(cacheBytes/cacheBytesPerSlot+1, maxSlots)),
-		seen:   map[uint32]uint64{},
-		roles:  newConcurrentMap[iam.ID, role](),
+		store:   s,
+		people:  make([]atomic.Uint32, slots),
+		cookies: make([]atomic.Uint32, slots),
+		seen:    map[uint32]uint64{},
+		roles:   newConcurrentMap[iam.ID, role](),
 	}
 }
 

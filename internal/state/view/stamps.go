@@ -37,7 +37,12 @@ func (r *rights) stampOf(t *remembered) uint64 {
 	if t.clientSlot == anyClient {
 		return r.stamp(t.slot)
 	}
-	return r.personStamp(t.slot) + uint64(r.clients[t.clientSlot].Load())
+
+	stamp := r.personStamp(t.slot) + uint64(r.clients[t.clientSlot].Load())
+	if t.cookie {
+		stamp += r.allCookies.Load() + uint64(r.cookies[t.slot].Load())
+	}
+	return stamp
 }
 
 // clientSlotOf never returns anyClient.

@@ -154,6 +154,10 @@ func TestNarrowedAnswersEqualFreshOnes(t *testing.T) {
 			if got, want := f.view.IntrospectFor(reader, nil, raw, f.Now()), fresh.IntrospectFor(reader, nil, raw, f.Now()); string(got) != string(want) {
 				t.Fatalf("after step %d, the answer is %s, want %s", step, got, want)
 			}
+			c, err := fresh.Verify(raw, f.Now())
+			if err == nil && reader != nil && f.view.Admits(reader, c, f.Now()) != fresh.Admits(reader, c, f.Now()) {
+				t.Fatalf("after step %d, a proxy gets an outdated answer about %s", step, c.Subject)
+			}
 		}
 	}
 	f.writeRows(t, func(tx *store.Tx) { // the store is checked at the end

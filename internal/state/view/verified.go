@@ -27,6 +27,7 @@ type remembered struct {
 	revoked    bool   // found to be dead at the stamp
 	derived    bool   // from another token, with which it dies
 	shared     bool   // a kind, whose digest is all of the text: see kinds.go
+	cookie     bool   // a website's cookie, whose digest is all of the text: see cookies.go
 	stamp      uint64 // all of this is valid until the stamp changes: see rights
 	issued     int64
 	expires    int64

@@ -19,6 +19,8 @@ const (
 	genuineShare = 8
 	// An extra Bytes/seenShare records the IDs of users' tokens: a million by default.
 	seenShare = 16
+	// An extra Bytes/cookieShare holds the cookies of websites.
+	cookieShare = 4
 	// Bytes/recentShare of the cache holds whole tokens of known kinds, up to maxRecent.
 	recentShare = 8
 	maxRecent   = 16_384
@@ -56,7 +58,8 @@ type View struct {
 	Config
 	memory  atomic.Pointer[memory]
 	keyUses concurrentMap[iam.ID, iam.Time] // of API keys, which the cluster has not been told
-	misses  atomic.Uint64
+
+	misses, cookieMisses atomic.Uint64
 }
 
 // New returns the view of what is in the store.
@@ -162,6 +165,10 @@ type Stats struct {
 
 	// Misses counts how often a check of a genuine token had to read the store, for the token's rights or for the reader's access rules.
 	Misses uint64
+
+	// The cookies of websites have a cache of their own, which the fields above leave out.
+	CookieBytes  int64
+	CookieMisses uint64
 }
 
 // Stats counts what the view holds.
@@ -174,5 +181,8 @@ func (v *View) Stats() Stats {
 		Clients:     m.clients.Size(),
 		Registered:  int(m.registered.Load()),
 		Misses:      v.misses.Load(),
+
+		CookieBytes:  m.cookies.bytes.Load(),
+		CookieMisses: v.cookieMisses.Load(),
 	}
 }
