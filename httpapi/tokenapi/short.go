@@ -11,27 +11,32 @@ import (
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 )
 
-// The short paths of introspect and verify: see engine.Plain. Each returns false for all but the usual requests that succeed.
+// These handlers answer common, successful requests from memory; see engine.Plain. If a handler returns false, the
+// request takes the general path.
 
 // introspectFormShort is introspect for a form.
 func (a *API) introspectFormShort(p *engine.Plain) bool {
 	hint := p.Form.Get("token_type_hint")
-	return (len(hint) == 0 || string(hint) == "access_token") && a.introspectKnown(p, p.Form.Get("token"))
+	isAccessToken := len(hint) == 0 || string(hint) == "access_token"
+	return isAccessToken && a.introspectKnown(p, p.Form.Get("token"))
 }
 
-// introspectShort takes JSON as well.
+// introspectShort is introspect for a form, or for a JSON object that has only the field token.
 func (a *API) introspectShort(p *engine.Plain) bool {
 	rest, isJSON := bytes.CutPrefix(p.Body, []byte(`{"token":`))
 	if !isJSON {
 		return a.introspectFormShort(p)
 	}
-	rest, opened := bytes.CutPrefix(bytes.TrimPrefix(rest, []byte(" ")), []byte(`"`))
+
+	rest = bytes.TrimPrefix(rest, []byte(" "))
+	rest, opened := bytes.CutPrefix(rest, []byte(`"`))
 	raw, closed := bytes.CutSuffix(rest, []byte(`"}`))
-	return opened && closed && p.HasMediaType(engine.ContentJSON) && a.introspectKnown(p, raw)
+	isWellFormed := opened && closed && p.HasMediaType(engine.ContentJSON)
+	return isWellFormed && a.introspectKnown(p, raw)
 }
 
-// maxShortBatch bounds the work that is done twice if a batch has an unknown token. A larger batch spreads the cost of the general path
-// over its tokens.
+// maxShortBatch bounds the work that is done twice if a batch has an unknown token. A larger batch spreads the cost of
+// the general path over its tokens.
 const maxShortBatch = 8
 
 // introspectBatchShort is introspectBatch for a few tokens. The SDKs also send a single token as a batch.
@@ -41,6 +46,7 @@ func (a *API) introspectBatchShort(p *engine.Plain) bool {
 	if !ok || !p.HasMediaType(engine.ContentJSON) {
 		return false
 	}
+
 	p.Answer = append(p.Answer, `{"results":[`...)
 	for i, raw := range tokens {
 		if i > 0 {
@@ -54,12 +60,14 @@ func (a *API) introspectBatchShort(p *engine.Plain) bool {
 	return true
 }
 
-// introspectKnown need not look for escapes or more parameters in raw: no known token has their characters.
+// introspectKnown appends the answer about a cached token. raw needs no decoding: if it has an escape sequence or a
+// further field, it matches no cached token.
 func (a *API) introspectKnown(p *engine.Plain, raw []byte) (known bool) {
 	reader, err := a.OAuth.MayIntrospect(p.Caller)
 	if err != nil || string(p.Accept) == contentSigned {
 		return false
 	}
+
 	p.Answer, known = a.View.IntrospectKnown(reader, p.Answer, raw, p.Now)
 	return known && a.View.Damage() == nil
 }
@@ -128,45 +136,81 @@ func grantsAll(held []string, wanted []byte) bool {
 	return true
 }
 
+// isPlainAudience tells whether the token has the audience, and no application with access rules has that name.
 func (a *API) isPlainAudience(claims *token.Claims, wanted []byte) bool {
 	at := slices.IndexFunc(claims.Audience, func(audience string) bool { return audience == string(wanted) })
 	if at < 0 || len(wanted) == 0 {
 		return false
 	}
+
 	app, known := a.View.Client(claims.Audience[at])
 	return !known || !app.HasAccessRules()
 }
 
 // renderVerified writes api.Verified and its headers. It returns false if a text would have to be escaped or cut.
 func renderVerified(p *engine.Plain, c *token.Claims) bool {
-	h := append(append(p.Headers, "X-Auth-Subject: "...), c.Subject...)
-	h = append(append(h, "\r\nX-Auth-Type: "...), c.Type...)
-	h = append(append(h, "\r\nX-Auth-Client-Id: "...), c.ClientID...)
-	h = append(append(h, "\r\nX-Auth-Username: "...), c.Username...)
-	h = appendPercentEncoded(append(h, "\r\nX-Auth-Username-Encoded: "...), c.Username)
-	h = appendJoined(append(h, "\r\nX-Auth-Scope: "...), c.Scope, " ")
-	h = appendJoined(append(h, "\r\nX-Auth-Roles: "...), c.Roles, " ")
-	p.Headers = append(h, "\r\n"...)
+	namesNeedEscape := needsEscape(c.Subject) || needsEscape(c.ClientID) || needsEscape(c.Username)
+	listsNeedEscape := slices.ContainsFunc(c.Scope, needsEscape) || slices.ContainsFunc(c.Roles, needsEscape)
+	if namesNeedEscape || listsNeedEscape {
+		return false
+	}
 
-	b := append(append(p.Answer, `{"sub":"`...), c.Subject...)
-	b = append(append(b, `","type":"`...), c.Type...)
+	p.Headers = appendIdentityHeaders(p.Headers, c)
+	p.Answer = appendVerifiedJSON(p.Answer, c)
+	return len(p.Headers) <= maxOfHeader
+}
+
+// appendIdentityHeaders appends the same headers that setIdentityHeaders sets.
+func appendIdentityHeaders(dst []byte, c *token.Claims) []byte {
+	dst = appendHeader(dst, "X-Auth-Subject", c.Subject)
+	dst = appendHeader(dst, "X-Auth-Type", c.Type)
+	dst = appendHeader(dst, "X-Auth-Client-Id", c.ClientID)
+	dst = appendHeader(dst, "X-Auth-Username", c.Username)
+
+	dst = append(dst, "X-Auth-Username-Encoded: "...)
+	dst = appendPercentEncoded(dst, c.Username)
+	dst = append(dst, "\r\n"...)
+
+	dst = appendHeader(dst, "X-Auth-Scope", c.Scope...)
+	return appendHeader(dst, "X-Auth-Roles", c.Roles...)
+}
+
+func appendHeader(dst []byte, name string, values ...string) []byte {
+	dst = append(dst, name...)
+	dst = append(dst, ": "...)
+	dst = appendJoined(dst, values, " ")
+	return append(dst, "\r\n"...)
+}
+
+// appendVerifiedJSON encodes api.Verified without reflection.
+func appendVerifiedJSON(dst []byte, c *token.Claims) []byte {
+	dst = appendQuoted(dst, `{"sub":`, c.Subject)
+	dst = appendQuoted(dst, `,"type":`, c.Type)
 	if c.ClientID != "" {
-		b = append(append(b, `","client_id":"`...), c.ClientID...)
+		dst = appendQuoted(dst, `,"client_id":`, c.ClientID)
 	}
 	if c.Username != "" {
-		b = append(append(b, `","username":"`...), c.Username...)
+		dst = appendQuoted(dst, `,"username":`, c.Username)
 	}
-	b = append(appendJoined(append(b, `","scope":"`...), c.Scope, " "), '"')
+	dst = appendQuoted(dst, `,"scope":`, c.Scope...)
+
 	switch {
 	case len(c.Roles) > 0:
-		b = append(appendJoined(append(b, `,"roles":["`...), c.Roles, `","`), `"]`...)
+		dst = append(dst, `,"roles":["`...)
+		dst = appendJoined(dst, c.Roles, `","`)
+		dst = append(dst, `"]`...)
 	case c.Roles != nil:
-		b = append(b, `,"roles":[]`...)
+		dst = append(dst, `,"roles":[]`...)
 	}
-	p.Answer = append(b, '}')
+	return append(dst, '}')
+}
 
-	return len(p.Headers) <= maxOfHeader && !needsEscape(c.Subject) && !needsEscape(c.ClientID) && !needsEscape(c.Username) &&
-		!slices.ContainsFunc(c.Scope, needsEscape) && !slices.ContainsFunc(c.Roles, needsEscape)
+// appendQuoted appends the prefix, and then the words as one JSON string.
+func appendQuoted(dst []byte, prefix string, words ...string) []byte {
+	dst = append(dst, prefix...)
+	dst = append(dst, '"')
+	dst = appendJoined(dst, words, " ")
+	return append(dst, '"')
 }
 
 func appendJoined(dst []byte, names []string, between string) []byte {
@@ -179,7 +223,7 @@ func appendJoined(dst []byte, names []string, between string) []byte {
 	return dst
 }
 
-// needsEscape tells whether JSON or a header would not hold the text as it is. All claims are UTF-8.
+// needsEscape tells whether JSON or a header cannot hold the text unchanged. All claims are UTF-8.
 func needsEscape(text string) bool {
 	return strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || c == '"' || c == '\\' })
 }

@@ -103,5 +103,10 @@ func explainForwardRefusal(decision access.Decision) string {
 
 // admitDelegated decides whether a token that was issued through one client counts at another.
 func (s *Service) admitDelegated(r *store.Reader, u iam.User, client *iam.Client, c *token.Claims) access.Decision {
-	return access.Admit(s.moment(r), access.Entry{Occasion: access.Delegation, User: u, Client: client, Strength: access.StrengthOfToken(c.ACR, c.AMR)})
+	return access.Admit(s.moment(r), access.Entry{
+		Occasion: access.Delegation,
+		User:     u,
+		Client:   client,
+		Strength: access.StrengthOfToken(c.ACR, c.AMR),
+	})
 }

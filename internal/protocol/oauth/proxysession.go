@@ -18,20 +18,31 @@ import (
 // proxyCookiePrefix begins the cookie of a website behind a proxy. The id of its session, a dot and a secret follow.
 const proxyCookiePrefix = "ksw_"
 
-// OpenProxySession exchanges an authorization code for the cookie of a website behind a proxy. The cookie is no token, and nobody
-// learns the session's refresh token: the website sees its cookie, and must be able to open nothing else with it.
-func (s *Service) OpenProxySession(ctx context.Context, o fsm.Origin, client *iam.Client, text, redirectURI, verifier string) (cookie string, id iam.ID, err error) {
+// OpenProxySession exchanges an authorization code for the cookie of a website behind a proxy. The website sees its
+// cookie, and must not be able to use it anywhere else. So the cookie is not a token, and the session's refresh token
+// is discarded.
+func (s *Service) OpenProxySession(
+	ctx context.Context, o fsm.Origin, client *iam.Client, text, redirectURI, verifier string,
+) (cookie string, id iam.ID, err error) {
 	code, ok := s.openCode(text, codePrefix, codePurpose)
-	if !ok || code.Grant.Client != client.ClientID || code.Grant.Challenge == "" || s.Now().Sub(code.IssuedAt) > iam.CodeLifetime {
+	if !ok || code.Grant.Client != client.ClientID {
+		return "", id, badCode()
+	}
+
+	usesPKCE := code.Grant.Challenge != ""
+	hasExpired := s.Now().Sub(code.IssuedAt) > iam.CodeLifetime
+	if !usesPKCE || hasExpired {
 		return "", id, badCode()
 	}
 	if err := code.Grant.proven(redirectURI, verifier); err != nil {
 		return "", id, err
 	}
+
 	session, _ := s.newSession(authorization{client: client, login: &newLogin{user: code.User, browser: code.Browser}})
 	random := secret.NewBrowserSecret()
 	digest := secret.DigestOf(random)
 	session.ProxyCookie = digest[:]
+
 	if _, err := s.spendCode(ctx, o, text, code.Index, *session); err != nil {
 		return "", id, err
 	}
