@@ -3,6 +3,8 @@ package view_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
+	"sync"
 	"testing"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -168,4 +170,52 @@ func TestNarrowedAnswersEqualFreshOnes(t *testing.T) {
 			tx.DeleteRole(roles[i])
 		}
 	})
+}
+
+// TestReadersCacheNothingStale changes a role and a group while other goroutines keep filling the cache.
+func TestReadersCacheNothingStale(t *testing.T) {
+	f := build(t)
+	clerk := iam.Role{ID: iam.NewID(), Name: "clerk"}
+	office := iam.Group{ID: iam.NewID(), Name: "Office"}
+	app := iam.Client{ID: iam.NewID(), ClientID: "files", Active: true}
+	app.AllowedRoles = []iam.ID{clerk.ID}
+	f.person.Groups = []iam.ID{office.ID}
+	f.writeRows(t, func(tx *store.Tx) {
+		tx.PutRole(clerk)
+		tx.PutGroup(office)
+		tx.PutClient(app)
+		tx.PutUser(f.person)
+	})
+
+	raw := []byte(f.issue(t, func(*token.Claims) {}))
+	ask := func() [3]bool {
+		c, _ := f.view.Verify(raw, f.Now())
+		active := !view.IsInactive(f.view.IntrospectFor(&app, nil, raw, f.Now()))
+		return [3]bool{len(c.Scope) > 0, active, f.view.Admits(&app, c, f.Now())}
+	}
+	var readers sync.WaitGroup
+	t.Cleanup(readers.Wait)
+	for range 2 {
+		readers.Go(func() {
+			for t.Context().Err() == nil {
+				ask()
+				runtime.Gosched()
+			}
+		})
+	}
+
+	for step := range 1000 {
+		granted := step%2 == 0
+		f.role.Scopes, office.Roles = nil, nil
+		if granted {
+			f.role.Scopes, office.Roles = []iam.ID{f.scope.ID}, []iam.ID{clerk.ID}
+		}
+		f.writeRows(t, func(tx *store.Tx) {
+			tx.PutRole(f.role)
+			tx.PutGroup(office)
+		})
+		if got := ask(); got != [3]bool{granted, granted, granted} {
+			t.Fatalf("after step %d, scope, introspection and proxy say %v", step, got)
+		}
+	}
 }

@@ -167,10 +167,9 @@ type finding struct {
 	at   token.Position
 }
 
-// inspect type-checks a package against the compiled form of what it imports.
-func inspect(t *testing.T, p goPackage, exports map[string]string) []finding {
+// typeCheck checks a package against the compiled form of what it imports.
+func typeCheck(t *testing.T, fset *token.FileSet, p goPackage, exports map[string]string) ([]*ast.File, *types.Info) {
 	t.Helper()
-	fset := token.NewFileSet()
 	var files []*ast.File
 	for _, name := range p.GoFiles {
 		file, err := parser.ParseFile(fset, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
@@ -179,7 +178,7 @@ func inspect(t *testing.T, p goPackage, exports map[string]string) []finding {
 		}
 		files = append(files, file)
 	}
-	info := types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Uses: map[*ast.Ident]types.Object{}}
+	info := types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Uses: map[*ast.Ident]types.Object{}, Defs: map[*ast.Ident]types.Object{}}
 	config := types.Config{Importer: importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) {
 		if exports[path] == "" {
 			return nil, errors.New("go list names no compiled form of " + path)
@@ -189,10 +188,18 @@ func inspect(t *testing.T, p goPackage, exports map[string]string) []finding {
 	if _, err := config.Check(p.ImportPath, fset, files, &info); err != nil {
 		t.Fatal(err)
 	}
+	return files, &info
+}
+
+// inspect returns the rules that a package breaks.
+func inspect(t *testing.T, p goPackage, exports map[string]string) []finding {
+	t.Helper()
+	fset := token.NewFileSet()
+	files, info := typeCheck(t, fset, p, exports)
 	var found []finding
 	for _, file := range files {
 		ast.Inspect(file, func(n ast.Node) bool {
-			if rule := broken(n, &info); rule != "" {
+			if rule := broken(n, info); rule != "" {
 				found = append(found, finding{rule, fset.Position(n.Pos())})
 			}
 			return true
