@@ -27,7 +27,7 @@ func TestHistoriesOfProcesses(t *testing.T) {
 	r := history.NewRecorder()
 	traffic := &history.Traffic{Recorder: r, Password: password, ClientID: f.Client.ID, Secret: f.Client.Secret}
 	for i := range f.Nodes {
-		traffic.Targets = append(traffic.Targets, history.Target{Name: f.Nodes[i].Name, Client: f.client(i)})
+		traffic.Targets = append(traffic.Targets, history.Target{Name: f.Nodes[i].Name, URL: f.Nodes[i].HTTP, Client: f.client(i)})
 	}
 	people(t, f.operator(0), traffic)
 	ctx, cancel := r.Enough(t.Context(), duration)
@@ -45,6 +45,9 @@ func people(t *testing.T, operator *client.Client, traffic *history.Traffic) {
 	t.Helper()
 	var err error
 	if traffic.App, err = history.NewApp(t.Context(), operator); err != nil {
+		t.Fatal(err)
+	}
+	if err := history.AddWebsite(t.Context(), operator); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 6 {

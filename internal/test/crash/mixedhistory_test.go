@@ -32,7 +32,7 @@ func TestHistoriesOfMixedReleases(t *testing.T) {
 	r := history.NewRecorder()
 	traffic := &history.Traffic{Recorder: r, Password: password, ClientID: service.ClientID, Secret: service.ClientSecret}
 	for _, p := range nodes {
-		traffic.Targets = append(traffic.Targets, history.Target{Name: p.name, Client: p.client()})
+		traffic.Targets = append(traffic.Targets, history.Target{Name: p.name, URL: "http://" + p.http, Client: p.client()})
 	}
 	people(t, nodes[0].operator(), traffic)
 	today := made(t, watched)

@@ -97,11 +97,12 @@ func TestHistoriesOfHosts(t *testing.T) {
 			t.Fatal(err)
 		}
 		h.start(i, own, shared)
-		c, err := client.New("http://" + h.Address(2, i) + ":8000")
+		url := "http://" + h.Address(2, i) + ":8000"
+		c, err := client.New(url)
 		if err != nil {
 			t.Fatal(err)
 		}
-		traffic.Targets = append(traffic.Targets, history.Target{Name: fmt.Sprint("n", i), Client: c})
+		traffic.Targets = append(traffic.Targets, history.Target{Name: fmt.Sprint("n", i), URL: url, Client: c})
 	}
 	ready := func() {
 		for _, target := range traffic.Targets {

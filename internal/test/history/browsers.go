@@ -60,6 +60,8 @@ func (a App) Exchange(ctx context.Context, node *client.Client, code string) (ap
 type browser struct {
 	cookies string
 	access  []string // the tokens that the application got
+
+	websiteCookie string // "" if a fault interrupted the sign-in to the website
 }
 
 // maxBrowsers are in use at a time. Nodes remember 20 for each person and forget the oldest, which must not be one of these.
@@ -70,9 +72,11 @@ func (w *worker) signIn(ctx context.Context, target Target) {
 	if err != nil {
 		return
 	}
+	websiteCookie, _ := target.OpenWebsite(ctx, cookies)
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.browsers = append(w.browsers, &browser{cookies: cookies})
+	w.browsers = append(w.browsers, &browser{cookies: cookies, websiteCookie: websiteCookie})
 	if len(w.browsers) > maxBrowsers {
 		w.browsers = w.browsers[1:]
 	}
@@ -127,7 +131,7 @@ func (w *worker) exchange(ctx context.Context, target Target, b *browser, code s
 }
 
 // signOut ends a browser session, on one node after the other until one confirms it. Afterwards no node may issue a code or
-// exchange the one that was issued before, and the tokens of the application are dead.
+// exchange the one that was issued before, and the application's tokens and the website's cookie are dead.
 func (w *worker) signOut(ctx context.Context, target Target) {
 	b := w.pickBrowser(true)
 	if b == nil {
@@ -155,6 +159,7 @@ func (w *worker) signOut(ctx context.Context, target Target) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
 	defer cancel()
 	for _, i := range w.rng.Perm(len(w.Targets)) {
+		w.visitWebsite(ctx, w.Targets[i], b)
 		w.code(ctx, w.Targets[i], b)
 		if len(access) > 0 {
 			w.introspect(ctx, w.Targets[i], access[w.rng.IntN(len(access))])

@@ -50,6 +50,9 @@ func newStage(t *testing.T, seed uint64, change func(*node.Config)) *stage {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := history.AddWebsite(t.Context(), s.cluster.Nodes[0].Operator()); err != nil {
+		t.Fatal(err)
+	}
 	s.traffic = &history.Traffic{Recorder: s.recorder, Password: testcluster.Password, ClientID: "asker", Secret: s.client(), App: app}
 	for i := range 6 {
 		s.traffic.Users = append(s.traffic.Users, s.cluster.CreateUser(fmt.Sprint("user-", i)).Username)
@@ -58,7 +61,7 @@ func newStage(t *testing.T, seed uint64, change func(*node.Config)) *stage {
 		s.traffic.Visitors = append(s.traffic.Visitors, s.cluster.CreateUser(fmt.Sprint("visitor-", i)).Username)
 	}
 	for _, n := range s.cluster.Nodes {
-		s.traffic.Targets = append(s.traffic.Targets, history.Target{Name: n.Name, Client: n.Client()})
+		s.traffic.Targets = append(s.traffic.Targets, targetOf(n))
 	}
 	return s
 }
@@ -123,6 +126,10 @@ func (s *stage) Stall(name string, d time.Duration) {
 	s.stalls[name].Store(time.Now().Add(d).UnixNano())
 }
 
+func targetOf(n *testcluster.Node) history.Target {
+	return history.Target{Name: n.Name, URL: "http://" + n.Config().HTTP, Client: n.Client()}
+}
+
 // torture returns how long tests may take, if they may take long.
 func torture(t *testing.T, usual time.Duration) time.Duration {
 	t.Helper()
@@ -158,7 +165,7 @@ func seeds(t *testing.T, each, total time.Duration) (all []uint64) {
 
 // TestHistories: whatever is done to the nodes, what clients see of each token can be explained: it was
 // good from its issue on, until it was taken away, and on no node after that. So is a browser session, for which nodes issue and
-// exchange codes until it was signed out.
+// exchange codes, and admit a website's cookie, until it was signed out.
 func TestHistories(t *testing.T) {
 	const each = 12 * time.Second
 	for _, seed := range seeds(t, each, torture(t, 3*each)) {
@@ -199,8 +206,13 @@ func TestHistoriesFindAMissingLease(t *testing.T) {
 		_, err := apart.Client().WithCredentials("asker", s.traffic.Secret).WithConsistency("strict").Introspect(ctx, tokens.AccessToken)
 		return err
 	})
+	var websiteCookie string
+	testwait.Poll(t, "a cookie of the website", func() (err error) {
+		websiteCookie, err = targetOf(apart).OpenWebsite(ctx, cookies)
+		return err
+	})
 	s.board.Isolate(apart.Name, s.Names())
-	browsers := history.NewRecorder()
+	browsers, visits := history.NewRecorder(), history.NewRecorder()
 	testwait.Poll(t, "a revocation", func() error {
 		call := s.recorder.Now()
 		err := here.WithToken(tokens.AccessToken).Revoke(ctx, tokens.AccessToken)
@@ -215,6 +227,7 @@ func TestHistoriesFindAMissingLease(t *testing.T) {
 		err := here.WithCookies(cookies).SignOut(ctx)
 		if err == nil {
 			browsers.SignedOut(1, cookies, "here", call, true)
+			visits.SignedOut(1, cookies, "here", visits.Now(), true)
 		}
 		return err
 	})
@@ -231,8 +244,16 @@ func TestHistoriesFindAMissingLease(t *testing.T) {
 		}
 		return err
 	})
+	testwait.Poll(t, "its answer about the website's cookie", func() error {
+		call := visits.Now()
+		admitted, err := targetOf(apart).Visit(ctx, websiteCookie)
+		if err == nil {
+			visits.Visited(2, cookies, apart.Name, call, admitted)
+		}
+		return err
+	})
 	s.board.Heal()
-	for _, r := range []*history.Recorder{s.recorder, browsers} {
+	for _, r := range []*history.Recorder{s.recorder, browsers, visits} {
 		if err := r.Check(); err == nil || !strings.Contains(err.Error(), "no order of events") {
 			t.Errorf("a node without a lease is not found out: %v", err)
 		}

@@ -28,6 +28,7 @@ func NewRecorder() *Recorder { return &Recorder{start: time.Now(), refreshed: ma
 type question struct {
 	subject string // the token, or the cookies of the browser
 	browser bool
+	website bool // the browser presented the website's cookie
 	node    string
 	kind    kind
 }
@@ -60,6 +61,11 @@ func (r *Recorder) Asked(client int, token, node string, call int64, active bool
 // Served notes whether a node issued an authorization code in a browser session, or exchanged one.
 func (r *Recorder) Served(client int, cookies, node string, call int64, served bool) {
 	r.ask(client, question{subject: cookies, browser: true, node: node}, call, served)
+}
+
+// Visited notes whether a node admitted the website's cookie that came from a browser session.
+func (r *Recorder) Visited(client int, cookies, node string, call int64, admitted bool) {
+	r.ask(client, question{subject: cookies, browser: true, website: true, node: node}, call, admitted)
 }
 
 func (r *Recorder) ask(client int, q question, call int64, good bool) {
@@ -141,6 +147,8 @@ var model = porcupine.Model{
 			return fmt.Sprintf("%s is to sign …%s out", q.node, name)
 		case q.browser && q.kind == settled:
 			return fmt.Sprintf("%s says that …%s is signed out", q.node, name)
+		case q.website:
+			return fmt.Sprintf("%s admits …%s to the website: %t", q.node, name, output)
 		case q.browser:
 			return fmt.Sprintf("%s serves a code for …%s: %t", q.node, name, output)
 		case q.kind == doomed:
@@ -157,6 +165,8 @@ type Count struct {
 	Answers  int // about tokens and browsers
 	Kills    int // of tokens
 	SignOuts int
+
+	Admitted, Refused int // answers about the website's cookies
 }
 
 // Count is how much there is to check so far.
@@ -165,6 +175,10 @@ func (r *Recorder) Count() (c Count) {
 	defer r.mu.Unlock()
 	for _, op := range r.all {
 		switch q := op.Input.(question); {
+		case q.website && op.Output.(bool):
+			c.Admitted++
+		case q.website:
+			c.Refused++
 		case q.kind == asked:
 			c.Answers++
 		case q.kind == settled && q.browser:
@@ -177,11 +191,17 @@ func (r *Recorder) Count() (c Count) {
 }
 
 func (c Count) String() string {
-	return fmt.Sprintf("%d answers, %d tokens taken away, %d browsers signed out", c.Answers, c.Kills, c.SignOuts)
+	return fmt.Sprintf("%d answers, %d tokens taken away, %d browsers signed out, %d cookies admitted and %d refused",
+		c.Answers, c.Kills, c.SignOuts, c.Admitted, c.Refused)
 }
 
 // How much has to happen before a history shows anything.
-const leastAnswers, leastKills, leastSignOuts = 100, 5, 5
+const leastAnswers, leastKills, leastSignOuts, leastVisits = 100, 5, 5, 5
+
+func (c Count) isEnough() bool {
+	ofBrowsers := c.SignOuts >= leastSignOuts && min(c.Admitted, c.Refused) >= leastVisits
+	return ofBrowsers && c.Answers >= leastAnswers && c.Kills >= leastKills
+}
 
 // Enough is a context that ends after that time, or later, once enough has happened to show something: how much
 // happens in a time depends on what else the machine does.
@@ -197,7 +217,7 @@ func (r *Recorder) Enough(parent context.Context, least time.Duration) (context.
 				return
 			case <-pause.C:
 			}
-			if c := r.Count(); time.Since(begun) >= least && c.Answers >= leastAnswers && c.Kills >= leastKills && c.SignOuts >= leastSignOuts {
+			if time.Since(begun) >= least && r.Count().isEnough() {
 				return
 			}
 		}

@@ -14,11 +14,12 @@ import (
 // Target is a node that clients talk to.
 type Target struct {
 	Name   string
+	URL    string
 	Client *client.Client
 }
 
 // Traffic is what clients do: they log in, refresh, ask about tokens, revoke them and log out, each on
-// whichever node. Browsers sign in to an application and sign out.
+// whichever node. Browsers sign in to an application and a website, and sign out.
 type Traffic struct {
 	Targets  []Target
 	Recorder *Recorder
@@ -87,6 +88,8 @@ func (w *worker) step(ctx context.Context) {
 		w.signOut(ctx, target)
 	case n < 30:
 		w.useApp(ctx, target)
+	case n < 50:
+		w.visitWebsite(ctx, target, w.pickBrowser(false))
 	default:
 		w.introspect(ctx, target, s.access[w.rng.IntN(len(s.access))])
 	}
