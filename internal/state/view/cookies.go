@@ -73,6 +73,8 @@ func (r *rights) outdateCookies(changed any) {
 		r.outdateCookiesOf(row.User)
 	case iam.Consent:
 		r.outdateCookiesOf(row.User)
+	case iam.SitePerson:
+		r.outdateCookiesOf(row.User)
 	case iam.Session:
 		if row.ProxyCookie != nil {
 			r.outdateCookiesOf(row.UserID)
@@ -103,7 +105,7 @@ func isIrrelevantToCookies(row any) bool {
 		iam.SpentCode, iam.DeviceRequest, iam.KnownDevice, iam.EmailToken, iam.LegacySession, iam.LogoutNotice,
 		iam.APIKey, iam.MadeCredential, iam.SSHKey, iam.PosixIdentity, iam.PosixState, iam.DeletedClient,
 		iam.Invitation, iam.AccessRequest, iam.Stream, iam.Import, iam.Imported,
-		iam.SiteStatus, iam.SiteEntry, iam.SitePerson, iam.SentRows, iam.Withdrawal, iam.FeedPart:
+		iam.SiteStatus, iam.SiteEntry, iam.SentRows, iam.Withdrawal, iam.FeedPart:
 		return true
 	}
 	return false

@@ -38,6 +38,7 @@ func TestWhichRowsOutdateACookie(t *testing.T) {
 			iam.Browser{UserID: user},
 			iam.Link{User: user, LastUsed: 1},
 			iam.Factor{User: user},
+			iam.SitePerson{User: user},
 			iam.Consent{User: user},
 			iam.Session{UserID: user, ProxyCookie: []byte{1}},
 			iam.Revocation{Kind: iam.RevokedSessions, Subject: user.String()},
