@@ -7,6 +7,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -91,7 +92,7 @@ func (a *API) checkForwardedAudience(c *token.Claims, required string) error {
 // sends, so a visitor could supply a missing one.
 func setIdentityHeaders(x *engine.Exchange, c *token.Claims) {
 	var onStack [128]byte
-	encodedUsername := appendPercentEncoded(onStack[:0], c.Username)
+	encodedUsername := claims.AppendPercentEncoded(onStack[:0], c.Username)
 
 	header := &x.HTTP.Response.Header
 	header.Set("X-Auth-Subject", c.Subject)
@@ -99,22 +100,8 @@ func setIdentityHeaders(x *engine.Exchange, c *token.Claims) {
 	header.Set("X-Auth-Client-Id", c.ClientID)
 	header.Set("X-Auth-Username", c.Username)
 	header.SetBytesV("X-Auth-Username-Encoded", encodedUsername)
-	header.Set("X-Auth-Scope", headerList(c.Scope))
-	header.Set("X-Auth-Roles", headerList(c.Roles))
-}
-
-// maxOfHeader bounds a header that is made of a list: proxies refuse an answer whose headers they have no room for.
-const maxOfHeader = 3 << 10
-
-// headerList is as many of the names as fit. Whoever needs to know about a certain scope asks for it.
-func headerList(names []string) string {
-	length := 0
-	for i, name := range names {
-		if length += len(name) + 1; length > maxOfHeader {
-			return strings.Join(names[:i], " ")
-		}
-	}
-	return strings.Join(names, " ")
+	header.Set("X-Auth-Scope", claims.NamesHeader(c.Scope))
+	header.Set("X-Auth-Roles", claims.NamesHeader(c.Roles))
 }
 
 // requiredScopes returns the scopes in the query and in the header, which is for proxies such as Envoy that cannot add

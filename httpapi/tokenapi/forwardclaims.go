@@ -38,7 +38,7 @@ func (a *API) applyAccessRules(x *engine.Exchange, audience string) error {
 func setClaimHeaders(x *engine.Exchange, app *iam.Client, mapped map[string]any) {
 	for _, claim := range app.Claims {
 		values := claims.Texts(mapped[claim.Name])
-		x.HTTP.Response.Header.Set(claim.Header(), claimHeader(values))
+		x.HTTP.Response.Header.Set(claim.Header(), claims.ValuesHeader(values))
 	}
 }
 
@@ -102,33 +102,4 @@ func namedApplications(x *engine.Exchange) [][]byte {
 	inQuery := x.HTTP.QueryArgs().PeekMulti("application")
 	inHeaders := x.HTTP.Request.Header.PeekAll("X-Required-Application")
 	return slices.Concat(inQuery, inHeaders)
-}
-
-// claimHeader joins as many percent-encoded values as fit with commas.
-func claimHeader(values []string) string {
-	var header []byte
-	for i, value := range values {
-		longer := header
-		if i > 0 {
-			longer = append(longer, ',')
-		}
-		if longer = appendPercentEncoded(longer, value); len(longer) > maxOfHeader {
-			break
-		}
-		header = longer
-	}
-	return string(header)
-}
-
-// appendPercentEncoded encodes commas, percent signs and all bytes that are not printable ASCII.
-func appendPercentEncoded(dst []byte, value string) []byte {
-	const digits = "0123456789ABCDEF"
-	for i := range len(value) {
-		if b := value[i]; b < ' ' || b > '~' || b == '%' || b == ',' {
-			dst = append(dst, '%', digits[b>>4], digits[b&15])
-		} else {
-			dst = append(dst, b)
-		}
-	}
-	return dst
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
@@ -74,13 +75,13 @@ func (a *API) introspectKnown(p *engine.Plain, raw []byte) (known bool) {
 
 // verifyShort is verify for a token that the node already knows to be admitted.
 func (a *API) verifyShort(p *engine.Plain) bool {
-	claims := p.Caller.Claims
+	c := p.Caller.Claims
 	app, namesAudience, ok := a.checkShortQuery(p)
 	if !ok {
 		return false
 	}
 
-	if client, known := a.View.Client(claims.ClientID); known {
+	if client, known := a.View.Client(c.ClientID); known {
 		lacksAudience := client.ThirdParty && !namesAudience
 		needsClaimHeaders := app == nil && len(client.Claims) > 0
 		if lacksAudience || needsClaimHeaders {
@@ -88,13 +89,13 @@ func (a *API) verifyShort(p *engine.Plain) bool {
 		}
 	}
 
-	if !renderVerified(p, claims) {
+	if !renderVerified(p, c) {
 		return false
 	}
 
 	// This comes last, because the general path would count the request again.
 	if app != nil {
-		a.countUse(app, claims, p.Now)
+		a.countUse(app, c, p.Now)
 	}
 	return true
 }
@@ -102,7 +103,7 @@ func (a *API) verifyShort(p *engine.Plain) bool {
 // checkShortQuery tells whether the token is known to meet all that the query requires. app is nil if the query names
 // no application. Any other parameter, such as tokens=ignore, needs the general path.
 func (a *API) checkShortQuery(p *engine.Plain) (app *iam.Client, namesAudience, ok bool) {
-	claims := p.Caller.Claims
+	c := p.Caller.Claims
 	for key, value := range p.Query.All() {
 		isMet := false
 		switch {
@@ -110,14 +111,14 @@ func (a *API) checkShortQuery(p *engine.Plain) (app *iam.Client, namesAudience, 
 			mode := hosted.ProxyMode(value)
 			isMet = mode == hosted.ProxyModeCheck || mode == hosted.ProxyModeForward
 		case string(key) == "scope":
-			isMet = grantsAll(claims.Scope, value)
+			isMet = grantsAll(c.Scope, value)
 		case string(key) == "audience" && !namesAudience:
 			namesAudience = true
-			isMet = a.isPlainAudience(claims, value)
+			isMet = a.isPlainAudience(c, value)
 		case string(key) == "application" && app == nil:
 			app, _ = a.View.Client(string(value))
 			isPlain := app != nil && len(app.Claims) == 0 && len(app.OpenPaths) == 0
-			isMet = isPlain && a.OAuth.AdmitsKnown(claims, app, p.Now)
+			isMet = isPlain && a.OAuth.AdmitsKnown(c, app, p.Now)
 		}
 
 		if !isMet {
@@ -137,13 +138,13 @@ func grantsAll(held []string, wanted []byte) bool {
 }
 
 // isPlainAudience tells whether the token has the audience, and no application with access rules has that name.
-func (a *API) isPlainAudience(claims *token.Claims, wanted []byte) bool {
-	at := slices.IndexFunc(claims.Audience, func(audience string) bool { return audience == string(wanted) })
+func (a *API) isPlainAudience(c *token.Claims, wanted []byte) bool {
+	at := slices.IndexFunc(c.Audience, func(audience string) bool { return audience == string(wanted) })
 	if at < 0 || len(wanted) == 0 {
 		return false
 	}
 
-	app, known := a.View.Client(claims.Audience[at])
+	app, known := a.View.Client(c.Audience[at])
 	return !known || !app.HasAccessRules()
 }
 
@@ -157,7 +158,7 @@ func renderVerified(p *engine.Plain, c *token.Claims) bool {
 
 	p.Headers = appendIdentityHeaders(p.Headers, c)
 	p.Answer = appendVerifiedJSON(p.Answer, c)
-	return len(p.Headers) <= maxOfHeader
+	return len(p.Headers) <= claims.MaxHeader
 }
 
 // appendIdentityHeaders appends the same headers that setIdentityHeaders sets.
@@ -168,7 +169,7 @@ func appendIdentityHeaders(dst []byte, c *token.Claims) []byte {
 	dst = appendHeader(dst, "X-Auth-Username", c.Username)
 
 	dst = append(dst, "X-Auth-Username-Encoded: "...)
-	dst = appendPercentEncoded(dst, c.Username)
+	dst = claims.AppendPercentEncoded(dst, c.Username)
 	dst = append(dst, "\r\n"...)
 
 	dst = appendHeader(dst, "X-Auth-Scope", c.Scope...)
