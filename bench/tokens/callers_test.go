@@ -8,7 +8,13 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/release"
 )
 
-const behindProxy = "KEYSTONE_TRUSTED_PROXIES=127.0.0.1"
+const (
+	behindProxy = "KEYSTONE_TRUSTED_PROXIES=127.0.0.1"
+
+	proxiedCookie = "a cookie, as the generated nginx file sends it"
+	proxiedToken  = "a token, as the generated nginx file sends it"
+	plainCheck    = "a plain introspection"
+)
 
 // costRow returns a row for a ratio of processor times with an upper bound.
 func costRow(target float64, name, request, against string) limits.Row {
@@ -22,31 +28,28 @@ func BenchmarkCallers(b *testing.B) {
 	url := c.addWebsite(b)
 	tokens := c.signTokens(b, people)
 	cookies := c.proxied(b, url, "Cookie", c.FillCookies(people, website))
-	var bearers []string
-	for _, token := range tokens {
-		bearers = append(bearers, "Bearer "+token)
-	}
 	warm := c.warmChecks(b, tokens)
 	compare := func(target float64, name, request string, load benchcluster.Load) {
-		benchcluster.CompareCosts(b, costRow(target, name, request, "a plain introspection"), load, warm)
+		benchcluster.CompareCosts(b, costRow(target, name, request, plainCheck), load, warm)
 	}
-	compare(3, "caller-cookie", "a cookie, as the generated nginx file sends it", cookies)
-	compare(3, "caller-proxy-token", "a token, as the generated nginx file sends it", c.proxied(b, url, "Authorization", bearers))
+	compare(3, "caller-cookie", proxiedCookie, warmUp(b, cookies, people))
+	compare(3, "caller-proxy-token", proxiedToken, warmUp(b, c.proxiedTokens(b, url, tokens), people))
 	compare(1.5, "caller-sdk", "one token from the Go SDK", c.sdkChecks(b, tokens))
 	inBody := "&client_id=" + c.service.ClientID + "&client_secret=" + c.service.ClientSecret
 	compare(1.5, "caller-body", "an introspection with credentials in the body", c.checks(b, tokens, inBody))
 }
 
-func BenchmarkCookiesBesideLastRelease(b *testing.B) {
+func BenchmarkCookiesBesideEarlierRelease(b *testing.B) {
+	earlier := release.Named("0.7.0") // the targets are gains over this release
 	people := *crowd / 5
 	visitors := func(cluster *benchcluster.Cluster) benchcluster.Load {
 		c := startCompany(cluster)
 		url := c.addWebsite(b)
 		c.FillSome(people, 0, website)
-		return c.proxied(b, url, "Cookie", c.FillCookies(people, website))
+		return warmUp(b, c.proxied(b, url, "Cookie", c.FillCookies(people, website)), people)
 	}
 	ours := visitors(benchcluster.Start(b, 1, behindProxy))
-	theirs := visitors(benchcluster.StartProgram(b, release.Last().Program(b), 1, behindProxy))
-	row := costRow(0.85, "caller-cookie-release", "a cookie, as the generated nginx file sends it", "release "+release.Last().Version)
+	theirs := visitors(benchcluster.StartProgram(b, earlier.Program(b), 1, behindProxy))
+	row := costRow(0.85, "caller-cookie-release", proxiedCookie, "release "+earlier.Version)
 	benchcluster.CompareCosts(b, row, ours, theirs)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/release"
 )
 
-// largeNode gives the token cache 2 GiB.
+// largeNode gives the token cache at least 2 GiB.
 const largeNode = "KEYSTONE_MEMORY_MIB=20480"
 
 func warmCrowd(b *testing.B, cluster *benchcluster.Cluster, people int) benchcluster.Load {
@@ -66,12 +66,13 @@ func BenchmarkSmallNode(b *testing.B) {
 	benchreport.Run(b, row, []float64{peak()}, "half of the 512 MiB is kept for hashing")
 }
 
-func BenchmarkCacheBesideLastRelease(b *testing.B) {
+func BenchmarkCacheBesideEarlierRelease(b *testing.B) {
+	earlier := release.Named("0.7.0") // the targets are gains over this release
 	compare := func(target float64, name string, people int) {
 		b.Run(name, func(b *testing.B) {
 			ours := warmCrowd(b, benchcluster.Start(b, 1, largeNode), people)
-			theirs := warmCrowd(b, benchcluster.StartProgram(b, release.Last().Program(b), 1, largeNode), people)
-			benchcluster.CompareCosts(b, costRow(target, name, checkAmong(people), "release "+release.Last().Version), ours, theirs)
+			theirs := warmCrowd(b, benchcluster.StartProgram(b, earlier.Program(b), 1, largeNode), people)
+			benchcluster.CompareCosts(b, costRow(target, name, checkAmong(people), "release "+earlier.Version), ours, theirs)
 		})
 	}
 	compare(1.1, "crowd-introspect-release", *crowd)

@@ -28,7 +28,7 @@ func BenchmarkOverview(b *testing.B) {
 	c := startCompany(benchcluster.Start(b, 3, behindProxy))
 	url := c.addWebsite(b)
 	sessions := c.Fill(overviewPeople, c.shop.ClientID)
-	cookies := c.proxied(b, url, "Cookie", c.FillCookies(overviewPeople, website)).Crowd
+	cookies := c.proxied(b, url, "Cookie", c.FillCookies(overviewPeople, website))
 	refreshes, tokens := c.refreshers(b, sessions)
 	refreshes.Send(b, handshakes)
 	anyToken := slices.Max(tokens) // the others get theirs when refreshes are measured
@@ -37,7 +37,7 @@ func BenchmarkOverview(b *testing.B) {
 	bare := c.forms(b, c.bare.IntrospectURL, "token="+anyToken, `"active":true`)
 	grant := "grant_type=client_credentials&client_id=" + c.service.ClientID + "&client_secret=" + c.service.ClientSecret
 	serviceTokens := c.forms(b, c.Nodes[0].URL+"/oauth2/token", grant, `"access_token"`)
-	for _, senders := range []*benchcluster.Crowd{bare, cookies, serviceTokens} {
+	for _, senders := range []*benchcluster.Crowd{bare, serviceTokens} {
 		senders.Send(b, handshakes)
 	}
 
@@ -48,7 +48,9 @@ func BenchmarkOverview(b *testing.B) {
 	checks.Send(b, handshakes)
 	fmt.Fprintln(table, overviewLine(b, "first check", everybodyOnce(checks), bare))
 	fmt.Fprintln(table, overviewLine(b, "warm check", checks.Rate, bare))
-	fmt.Fprintln(table, overviewLine(b, "cookie", cookies.Rate, bare))
+	bearers := c.proxiedTokens(b, url, tokens)
+	fmt.Fprintln(table, overviewLine(b, "proxy's token", warmUp(b, bearers, overviewPeople).Crowd.Rate, bare))
+	fmt.Fprintln(table, overviewLine(b, "cookie", warmUp(b, cookies, overviewPeople).Crowd.Rate, bare))
 	fmt.Fprintln(table, overviewLine(b, "service token", serviceTokens.Rate, bare))
 	fmt.Fprint(os.Stdout, benchreport.Sprintf("\n%d people on three nodes with TLS, which share %d processors with the load generator:\n\n", overviewPeople, runtime.GOMAXPROCS(0)))
 	benchcluster.Check(b, table.Flush())

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"crypto/tls"
 	"encoding/base64"
-	"errors"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -82,28 +85,54 @@ func (c *company) warmChecks(b *testing.B, tokens []string) benchcluster.Load {
 	return c.checks(b, tokens, "")
 }
 
-// sdkChecks gives each sender an Introspector of its own, so that each request has one token.
+// sdkChecks sends the Go SDK's request for one token. The SDK itself would be a slower load generator than that of the
+// other rows, and a node that is kept less busy spends more time on each request.
 func (c *company) sdkChecks(b *testing.B, tokens []string) benchcluster.Load {
-	var senders []benchcluster.Sender
-	for range connections {
-		sdk, err := client.NewIntrospector(client.IntrospectorConfig{
-			URLs:         c.shop.Nodes[:1],
-			ClientID:     c.service.ClientID,
-			ClientSecret: c.service.ClientSecret,
-			Audience:     c.service.ClientID,
-			Roots:        c.Roots,
-		})
-		benchcluster.Check(b, err)
-		b.Cleanup(sdk.Close)
-		senders = append(senders, func(person int) error {
-			answer, err := sdk.Introspect(b.Context(), tokens[person])
-			if err == nil && !answer.Active {
-				return errors.New("a good token is inactive")
-			}
-			return err
-		})
+	model := c.recordSDKRequest(b, tokens[0])
+	before, after, found := strings.Cut(model.body, tokens[0])
+	if !found {
+		b.Fatal("the SDK's request does not have the token in its body")
 	}
-	return benchcluster.Load{Cluster: c.Cluster, Crowd: benchcluster.NewCrowd(len(tokens), senders)}
+
+	return c.requests(b, len(tokens), c.Nodes[0].URL+model.uri, `"active":true`, func(r *fasthttp.Request, person int) {
+		r.Header.SetMethod(model.method)
+		for name, values := range model.header {
+			r.Header.Set(name, values[0])
+		}
+		r.SetBodyString(before)
+		r.AppendBodyString(tokens[person])
+		r.AppendBodyString(after)
+	})
+}
+
+type recordedRequest struct {
+	method, uri, body string
+	header            http.Header
+}
+
+// recordSDKRequest lets the SDK introspect a token at a server that only records the request.
+func (c *company) recordSDKRequest(b *testing.B, token string) recordedRequest {
+	var recorded atomic.Pointer[recordedRequest]
+	recorder := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // the caller looks for the token
+		recorded.Store(&recordedRequest{r.Method, r.RequestURI, string(body), r.Header})
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"results":[{"active":false}]}`)
+	}))
+	defer recorder.Close()
+
+	sdk, err := client.NewIntrospector(client.IntrospectorConfig{
+		URLs:         []string{recorder.URL},
+		ClientID:     c.service.ClientID,
+		ClientSecret: c.service.ClientSecret,
+		Audience:     c.service.ClientID,
+	})
+	benchcluster.Check(b, err)
+	defer sdk.Close()
+
+	_, err = sdk.Introspect(b.Context(), token)
+	benchcluster.Check(b, err)
+	return *recorded.Load()
 }
 
 // addWebsite creates a website behind a proxy, and returns the URL at which the generated nginx file asks about its visitors.
@@ -146,4 +175,18 @@ func (c *company) proxied(b *testing.B, url, header string, values []string) ben
 		}
 		r.Header.Set(header, values[person])
 	})
+}
+
+func (c *company) proxiedTokens(b *testing.B, url string, tokens []string) benchcluster.Load {
+	bearers := make([]string, len(tokens))
+	for i, token := range tokens {
+		bearers[i] = "Bearer " + token
+	}
+	return c.proxied(b, url, "Authorization", bearers)
+}
+
+// warmUp sends each person's request once, so that the node has cached the answers.
+func warmUp(b *testing.B, load benchcluster.Load, people int) benchcluster.Load {
+	load.Crowd.Send(b, people)
+	return load
 }
