@@ -4,6 +4,7 @@ import createQueries from "openapi-react-query";
 import { base } from "./base";
 import type { components, paths } from "./schema";
 import { forget, session } from "./session";
+import { forConsole } from "./wording";
 
 export type Schemas = components["schemas"];
 export type Problem = Schemas["Problem"];
@@ -33,7 +34,12 @@ export const api = createQueries(call);
 
 // refusal is the API's error, or undefined for a request that got no answer.
 export function refusal(error: unknown): Problem | undefined {
-	return typeof error === "object" && error !== null && "error_description" in error ? (error as Problem) : undefined;
+	if (typeof error !== "object" || error === null || !("error_description" in error)) {
+		return undefined;
+	}
+
+	const problem = error as Problem;
+	return { ...problem, details: problem.details?.map((one) => ({ ...one, message: forConsole(one.message) })) };
 }
 
 // unanswered tells whether the same request may succeed in a moment: a node is gone, or the cluster has no majority.

@@ -4,8 +4,9 @@ import { api, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
 import { Snippet } from "../ui/copy";
 import { Select } from "../ui/form";
-import { Skeleton } from "../ui/state";
+import { Note, Skeleton } from "../ui/state";
 import type { Client } from "./client";
+import { useDefaultAudience } from "./defaultaudience";
 import { credentialOf } from "./security";
 import type { Purpose } from "./service";
 
@@ -44,9 +45,23 @@ function credentialCode(client: Client) {
 	};
 }
 
+// Tokens that pass through a third party's client never have the default audience.
+const audienceOf = (client: Client, byDefault: string) => client.audiences[0] ?? (client.first_party ? byDefault : client.client_id);
+
+function NoAudience({ client }: { client: Client }) {
+	return (
+		<Note>
+			{client.first_party
+				? "This service has no audience of its own, so it also accepts tokens that were issued for other applications. To prevent that, add an audience"
+				: `This service has no audience yet. Add the audience “${client.client_id}”`}{" "}
+			under “Scopes and audiences”, both here and in each application that calls the service.
+		</Note>
+	);
+}
+
 // examplesFor returns code for each purpose, by language.
-function examplesFor(client: Client, addresses: string[]): Record<Purpose, Record<string, string>> {
-	const [id, audience, urls] = [quoted(client.client_id), quoted(client.audiences[0] ?? client.client_id), addresses.map(quoted).join(", ")];
+function examplesFor(client: Client, addresses: string[], defaultAudience: string): Record<Purpose, Record<string, string>> {
+	const [id, audience, urls] = [quoted(client.client_id), quoted(audienceOf(client, defaultAudience)), addresses.map(quoted).join(", ")];
 	const ifCaching = (line: string) => (client.cache_lease ? `\n${line}` : "");
 	const credential = credentialCode(client);
 	const curl = (path: string, form: string) => `curl ${issuer}${path} \\\n  ${credential.curl} \\\n  -d ${form}`;
@@ -108,6 +123,7 @@ const likelyPurpose = (client: Client): Purpose => (client.cache_lease || (clien
 // ServiceCode is what a developer pastes into a service.
 export function ServiceCode({ client, purpose: first = likelyPurpose(client) }: { client: Client; purpose?: Purpose }) {
 	const cluster = api.useQuery("get", "/api/v1/admin/cluster", {}, { enabled: useMay()("read:cluster") });
+	const defaultAudience = useDefaultAudience();
 	const [purpose, setPurpose] = useState(first);
 	const [wanted, setWanted] = useState("");
 	const credential = credentialOf(client);
@@ -125,11 +141,11 @@ export function ServiceCode({ client, purpose: first = likelyPurpose(client) }: 
 			</>
 		);
 	}
-	if (cluster.isLoading) {
+	if (cluster.isLoading || defaultAudience === undefined) {
 		return <Skeleton size="16rem" />;
 	}
 	const nodes = nodeURLs(cluster.data?.nodes ?? []);
-	const examples = Object.entries(examplesFor(client, nodes.length > 0 ? nodes : [issuer])[purpose]);
+	const examples = Object.entries(examplesFor(client, nodes.length > 0 ? nodes : [issuer], defaultAudience)[purpose]);
 	const [language, code] = examples.find(([name]) => name === wanted) ?? examples[0]!;
 	return (
 		<>
@@ -138,6 +154,7 @@ export function ServiceCode({ client, purpose: first = likelyPurpose(client) }: 
 				<Select label="Language" name="language" options={examples.map(([name]) => [name, name])} value={language} onChange={({ target }) => setWanted(target.value)} />
 			</div>
 			<Snippet label={tasks[purpose]} text={code} />
+			{purpose === "api" && client.audiences.length === 0 && <NoAudience client={client} />}
 			{client.workload && <p className="hint">Replace {tokenFile} with the file in which the platform puts its token.</p>}
 			{language !== "curl" && (
 				<p className="hint">

@@ -1,4 +1,5 @@
 import { scopeSource } from "../api/sources";
+import { insecureRedirectsLabel, wildcardRedirectsLabel } from "../api/wording";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, Lines, Select, Several } from "../ui/form";
 import { Picker } from "../ui/picker";
@@ -47,7 +48,7 @@ export const grantTypes: { value: Client["grant_types"][number]; label: string; 
 ];
 
 export function InsecureRedirects({ checked }: { checked?: boolean | null }) {
-	return <Check label="Allow http:// addresses" name="allow_insecure_redirects" defaultChecked={checked ?? false} hint="Traffic to http:// addresses is not encrypted. An attacker who reads that traffic can impersonate people at this application." />;
+	return <Check label={insecureRedirectsLabel} name="allow_insecure_redirects" defaultChecked={checked ?? false} hint="Traffic to http:// addresses is not encrypted. An attacker who reads that traffic can impersonate people at this application." />;
 }
 
 export function OpenPaths({ paths }: { paths?: string[] | null }) {
@@ -66,7 +67,7 @@ function RedirectFields({ client }: { client: Client }) {
 		<>
 			<Lines label="Redirect URIs" name="redirect_uris" values={client.redirect_uris} hint="People return here after signing in. One address per line." />
 			<InsecureRedirects checked={client.allow_insecure_redirects} />
-			<Check label="Allow a wildcard (/*) at the end of redirect URIs" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="Every page that matches such an address can receive people's authorization codes." />
+			<Check label={wildcardRedirectsLabel} name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="Every page that matches such an address can receive people's authorization codes." />
 			{(kindOf(client).id === "proxy" || Boolean(client.open_paths?.length)) && (
 				<>
 					<input type="hidden" name="has_open_paths" />

@@ -1,5 +1,6 @@
 import { useState } from "react";
 import { Link } from "wouter";
+import { useMay } from "../api/may";
 import { type Entered, Select } from "../ui/form";
 import { exactly } from "../ui/time";
 import { choices } from "./table";
@@ -17,6 +18,7 @@ export const readGracePeriod = (entered: Entered) => ({ [from]: entered.text(fro
 
 // GracePeriod has the fields for who needs a second factor, and from when. until is the present end of the grace period.
 export function GracePeriod({ value, until }: { value: string; until: string }) {
+	const may = useMay();
 	const [policy, setPolicy] = useState(value);
 	const running = Date.parse(until) > Date.now();
 	const periods = [7, 14, 30].map((days): [string, string] => [inDays(days), `After ${days} days`]).filter(([end]) => end !== until);
@@ -35,6 +37,12 @@ export function GracePeriod({ value, until }: { value: string; until: string }) 
 					defaultValue={running ? until : value === "required" ? "" : inDays(14)}
 					hint="From this date on, everybody needs a second factor to sign in. Before that, Keystone only reminds people to set one up."
 				/>
+			)}
+			{may("read:roles") && (
+				<p>
+					To require a second factor only of some people, such as administrators, <Link href="/roles">open their role</Link> and
+					select “People with this role need a second factor”.
+				</p>
 			)}
 			<p>
 				<Link href="/users?state=no-second-factor">Show the people without a second factor</Link>

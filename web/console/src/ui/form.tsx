@@ -19,6 +19,7 @@ interface FormProps<T> {
 // Form sends what was entered and shows what the API says about it, at the fields.
 export function Form<T>({ submit, send, done, cancel, children }: FormProps<T>) {
 	const form = useRef<HTMLFormElement>(null);
+	const buttons = useRef<HTMLDivElement>(null);
 	const sending = useMutation({ mutationFn: send, onSuccess: done });
 	const details = refusal(sending.error)?.details ?? [];
 	const faults: Record<string, string> = {};
@@ -28,15 +29,14 @@ export function Form<T>({ submit, send, done, cancel, children }: FormProps<T>) 
 	// What is said at the fields need not be said again below.
 	const elsewhere = details.length === 0 || details.some(({ field }) => !form.current?.elements.namedItem(field));
 	useEffect(() => {
-		if (sending.isError) {
-			const first = form.current?.querySelector<HTMLElement>("[aria-invalid=true]");
-			const folded = first?.closest("details");
-			if (folded) {
-				folded.open = true;
-			}
-			first?.focus();
+		// A question or a note about the attempt appears above the buttons, and may push them out of sight.
+		if (sending.isError || sending.isSuccess) {
+			buttons.current?.scrollIntoView({ block: "nearest" });
 		}
-	}, [sending.isError]);
+		if (sending.isError && form.current) {
+			focusFirstFault(form.current);
+		}
+	}, [sending.isError, sending.isSuccess]);
 	return (
 		<form
 			ref={form}
@@ -47,7 +47,7 @@ export function Form<T>({ submit, send, done, cancel, children }: FormProps<T>) 
 		>
 			<Faults value={faults}>{children}</Faults>
 			{sending.isError && elsewhere && <Trouble error={sending.error} />}
-			<div className="buttons">
+			<div ref={buttons} className="buttons">
 				<button type="submit" className="primary" disabled={sending.isPending}>
 					{submit}
 				</button>
@@ -59,6 +59,26 @@ export function Form<T>({ submit, send, done, cancel, children }: FormProps<T>) 
 			</div>
 		</form>
 	);
+}
+
+// focusFirstFault goes to the first refused field, or else to the message about a group of fields or the whole form.
+function focusFirstFault(form: HTMLFormElement): void {
+	const field = form.querySelector<HTMLElement>("[aria-invalid=true]");
+	const fault = field ?? form.querySelector<HTMLElement>("[role=alert]");
+	if (!fault) {
+		return;
+	}
+
+	const folded = fault.closest("details");
+	if (folded) {
+		folded.open = true;
+	}
+
+	if (!field) {
+		fault.tabIndex = -1;
+	}
+	fault.focus();
+	(fault.closest(".field") ?? fault).scrollIntoView({ block: "nearest" });
 }
 
 // said makes a sentence of what the API says about a field, whose name stands above it: "must use https://" becomes "Must use https://.".

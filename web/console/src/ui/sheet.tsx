@@ -1,13 +1,31 @@
 import { X } from "lucide-react";
 import { type ReactNode, useEffect, useRef } from "react";
 
+const isFocusLost = () => document.activeElement === document.body;
+
+// openSheet shows the dialog, and keeps the focus in it when the focused element disappears, as when a result replaces
+// a form. It returns a function that gives the focus back after the dialog is gone.
+function openSheet(dialog: HTMLDialogElement): () => void {
+	const opener = document.activeElement;
+	const focusContent = () => dialog.querySelector<HTMLElement>(".content")?.focus();
+	dialog.showModal();
+	focusContent();
+
+	const changes = new MutationObserver(() => isFocusLost() && focusContent());
+	changes.observe(dialog, { childList: true, subtree: true });
+
+	return () => {
+		changes.disconnect();
+		if (isFocusLost() && opener instanceof HTMLElement) {
+			opener.focus({ preventScroll: true });
+		}
+	};
+}
+
 // Sheet is a drawer at the side. What it shows is in the address, so the browser's button closes it too.
 export function Sheet({ title, close, footer, children }: { title: ReactNode; close: () => void; footer?: ReactNode; children: ReactNode }) {
 	const dialog = useRef<HTMLDialogElement>(null);
-	useEffect(() => {
-		dialog.current?.showModal();
-		dialog.current?.querySelector<HTMLElement>("form input, form select, .content")?.focus();
-	}, []);
+	useEffect(() => openSheet(dialog.current!), []);
 	return (
 		<dialog ref={dialog} className="sheet" aria-labelledby="sheet" onClose={close} onClick={(event) => event.target === dialog.current && close()}>
 			<div>
