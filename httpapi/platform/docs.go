@@ -122,11 +122,16 @@ var (
 <title>Keystone API</title>
 <link rel="icon" href="data:,">
 <link rel="stylesheet" href="/docs/swagger-ui.css?v=STYLE">
+<style nonce="NONCE">.swagger-ui .scope-def { display: none } .swagger-ui .scopes { max-height: 9em; overflow: auto }</style>
 ` + pageHeader + `
 <div id="page"></div>
 <script src="/docs/swagger-ui-bundle.js?v=SWAGGER"></script>
 <script nonce="NONCE">
-SwaggerUIBundle({url: "/DOCUMENT", dom_id: "#page", deepLinking: true, validatorUrl: null, docExpansion: "list"});
+` + swaggerPlugin + `
+SwaggerUIBundle({
+	url: "/DOCUMENT", dom_id: "#page", deepLinking: true, validatorUrl: null, docExpansion: "list",
+	plugins: [keystonePlugin],
+});
 </script>
 `,
 	}

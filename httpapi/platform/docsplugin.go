@@ -1,0 +1,68 @@
+package platform
+
+// swaggerPlugin adapts the OpenAPI document in the browser, so that calls can be tried in Swagger UI. The served
+// document stays as it is.
+const swaggerPlugin = `
+const operationsOf = (spec) => Object.values(spec.paths).flatMap(Object.values);
+
+/* The form for HTTP Basic looks like the form for users, and says "Authorized" for any password.
+   oauth2 comes last, because the dialog gives the focus to the last scheme. */
+function keepTokenSchemes(spec) {
+	const {bearer, oauth2} = spec.components.securitySchemes;
+	const shown = {bearer, oauth2};
+	spec.components.securitySchemes = shown;
+
+	const isShown = (requirement) => Object.keys(requirement).every((name) => name in shown);
+	for (const operation of operationsOf(spec)) {
+		operation.security &&= operation.security.filter(isShown);
+	}
+}
+
+/* Swagger UI sends examples as values. A call with a made-up If-Match header or client_secret is refused. */
+function emptyOptionalInputs(spec) {
+	const resolve = (kind, item) => item.$ref ? spec.components[kind][item.$ref.split('/').pop()] : item;
+
+	for (const operation of operationsOf(spec)) {
+		const parameters = (operation.parameters ?? []).map((item) => resolve("parameters", item));
+		for (const optional of parameters.filter(({required}) => !required)) {
+			delete optional.example;
+		}
+
+		const form = operation.requestBody?.content["application/x-www-form-urlencoded"];
+		if (!form) continue;
+
+		form.schema = structuredClone(resolve("schemas", form.schema));
+		for (const [name, field] of Object.entries(form.schema.properties)) {
+			if (!form.schema.required?.includes(name)) {
+				field.examples = [field.type === "array" ? [] : ""];
+			}
+		}
+	}
+}
+
+/* The resolver for OpenAPI 3.0 drops a description beside $ref, but not beside allOf. */
+function keepFieldDescriptions(spec) {
+	const fields = Object.values(spec.components.schemas).flatMap(({properties}) => Object.values(properties ?? {}));
+	for (const field of fields.filter(({$ref, description}) => $ref && description)) {
+		field.allOf = [{$ref: field.$ref}];
+		delete field.$ref;
+	}
+}
+
+const keystonePlugin = ({fn: {resolveSubtree}}) => ({
+	/* The resolver for OpenAPI 3.1 needs seconds whenever a route is opened. */
+	fn: {resolveSubtree: (spec, ...rest) => resolveSubtree({...spec, openapi: "3.0.3"}, ...rest)},
+
+	/* Without the checkbox "Send empty value", empty fields are not sent. */
+	components: {ParameterIncludeEmpty: () => null},
+
+	statePlugins: {spec: {wrapActions: {
+		updateJsonSpec: (update) => (spec) => {
+			keepTokenSchemes(spec);
+			emptyOptionalInputs(spec);
+			keepFieldDescriptions(spec);
+			return update(spec);
+		},
+	}}},
+});
+`
