@@ -45,7 +45,8 @@ func Command() *cobra.Command {
 		Use:   "dev",
 		Short: "Run a whole cluster on this machine, to try Keystone",
 		Long: `Starts three nodes on this machine, a load balancer in front of them, and a demo application that you
-can sign in to. Prints their addresses and the administrator's password.
+can sign in to. Prints their addresses and the administrator's password. Emails are printed here too, instead of being
+sent, unless you set KEYSTONE_SMTP_HOST.
 
 If you kill a node, the others carry on. To start the killed node again, send SIGHUP to the "keystone dev" process
 (kill -HUP). Ctrl-C stops everything. The next start continues with the same data. To start over, delete the data folder.
@@ -189,7 +190,11 @@ func (f *fleet) run(ctx context.Context, out io.Writer, terminal bool) error {
 		return err
 	}
 	f.offerConsole(os.Stdin, out)
-	f.supervise(ctx, terminal)
+
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	f.showEmails(running)
+	f.supervise(running, terminal)
 	return nil
 }
 
