@@ -33,8 +33,9 @@ var tags = []tag{
 }
 
 const aboutTheAPI = "Sign in users and clients, and let services check tokens.\n\n" +
-	"**Paths** work with and without a trailing slash, and every GET path also supports HEAD. **Bodies** are JSON in UTF-8, at " +
-	"most 1 MiB.\n" +
+	"**Paths** work with and without a trailing slash, and every GET path also supports HEAD. **Bodies** are JSON in UTF-8. " +
+	"They are limited to 32 KiB for token requests, 128 KiB for account requests, 1 MiB for administration and " +
+	"32 MiB for imports.\n" +
 	"Calls under `/api/v1/auth` also accept forms, and calls under `/oauth2` accept only forms. Unknown fields are refused, " +
 	"except by the\n" +
 	"token endpoints, which ignore them.\n\n" +

@@ -376,7 +376,7 @@ var refusalSamples = map[iam.Code]string{
 	iam.InvalidRedirectURI: "Each URI in redirect_uris must begin with https://.", iam.InvalidClientMetadata: "The field grant_types must include authorization_code.",
 	iam.Forbidden: "You don't have permission to do this.", iam.AccountDisabled: "The account is disabled.", iam.PasswordExpired: "The password is temporary or has expired: choose a new one on the sign-in page.", iam.ClientDisabled: "The client is disabled.",
 	iam.NotFound: "The resource does not exist.", iam.Conflict: "That name is already in use.", iam.PreconditionFailed: "The resource was changed in the meantime: read it again.",
-	iam.PayloadTooLarge: "The body is larger than the 1 MiB that is allowed.", iam.UnsupportedMediaType: "The body must be application/json.",
+	iam.PayloadTooLarge: "The body is larger than the 32 KiB that this path accepts.", iam.UnsupportedMediaType: "The body must be application/json.",
 	iam.AccountLocked: "The account is locked after too many failures.", iam.RateLimitExceeded: "Too many requests: the limit is 5/minute.",
 	iam.InternalError:          "An unexpected error occurred. Search the server's log for the request_id.",
 	iam.TemporarilyUnavailable: "The cluster has no leader at the moment, so nothing can be changed.",
