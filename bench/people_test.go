@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/node/budget"
 )
 
 func TestSampleBeginsAtFiveMinutes(t *testing.T) {
@@ -20,6 +22,42 @@ func TestSampleBeginsAtFiveMinutes(t *testing.T) {
 		target := peopleToPrepare(Plan{People: c.people, Tokens: 10_000}, c.each)
 		if got := describePreparation(c.people, target, c.each); !strings.Contains(got, c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func olderNode(mib int) scrape {
+	return scrape{values: map[string]float64{metricCacheCapacity: float64(mib << 20 / 10)}}
+}
+
+func cacheFitOf(people int, algorithm string, nodes ...scrape) *CacheFit {
+	return calculateCacheFit(budget.CacheForPeople(people, algorithm), memoryOfNodes(nodes))
+}
+
+func TestAdvisedMemory(t *testing.T) {
+	node := func(mib, processors int) scrape {
+		ceiling := budget.HelperCeiling(processors, 80<<20)
+		return scrape{values: map[string]float64{metricMemory: float64(mib << 20), metricHelperCeiling: float64(ceiling)}}
+	}
+
+	for name, c := range map[string]struct {
+		people          int
+		algorithm       string
+		nodes           []scrape
+		verdict         string
+		memory, advised int
+	}{
+		"a million":                      {1_000_000, "ES256", []scrape{node(8192, 2)}, Enough, 8192, 8320},
+		"a million with HS256":           {1_000_000, "HS256", []scrape{node(8192, 2)}, NotEnough, 8192, 12672},
+		"a small node":                   {6000, "RS256", []scrape{node(128, 2)}, Enough, 128, 512},
+		"a small node with HS256":        {6000, "HS256", []scrape{node(128, 2)}, NotEnough, 128, 512},
+		"the larger node has less cache": {1_000_000, "ES256", []scrape{node(8192, 2), node(9000, 32)}, NotEnough, 8192, 11776},
+		"during an upgrade":              {1_000_000, "ES256", []scrape{node(8192, 2), olderNode(8192)}, NotEnough, 8192, 20352},
+		"one node without metrics":       {1_000_000, "ES256", []scrape{node(8192, 2), {}}, Unknown, 0, 20352},
+	} {
+		got := cacheFitOf(c.people, c.algorithm, c.nodes...)
+		if got.Verdict != c.verdict || got.MemoryMiB != c.memory || got.AdvisedMiB != c.advised {
+			t.Errorf("%s: %+v", name, got)
 		}
 	}
 }
@@ -44,7 +82,7 @@ func TestMemoryInTheVerdict(t *testing.T) {
 		{300, 0, held, "unknown: memory", "KEYSTONE_METRICS_TOKEN"},
 		{million, 0, held, "enough", "KEYSTONE_METRICS_TOKEN"},
 	} {
-		r := Report{People: &People{Active: million, SignedIn: c.signedIn, Cache: calculateCacheFit(million, c.memoryMiB)}}
+		r := Report{People: &People{Active: million, SignedIn: c.signedIn, Cache: cacheFitOf(million, "ES256", olderNode(c.memoryMiB))}}
 		r.conclude(Demand{Checks: 1}, []Step{c.step}, runningNodes(3))
 		if z := r.Sizing; z.Headline() != c.headline || !strings.Contains(fmt.Sprint(z.Findings()), c.finding) {
 			t.Errorf("%d people and %d MiB: %s, %v; want %s, %s", c.signedIn, c.memoryMiB, z.Headline(), z.Findings(), c.headline, c.finding)
@@ -55,9 +93,12 @@ func TestMemoryInTheVerdict(t *testing.T) {
 func TestOnlyMissesOfAFullCacheCount(t *testing.T) {
 	for used, want := range map[float64]string{10: Enough, 90: NotEnough} {
 		reading := func(misses float64) []scrape {
-			return []scrape{{values: map[string]float64{metricCacheCapacity: 100, metricCacheBytes: used, metricCacheMisses: misses}}}
+			n := olderNode(512)
+			n.values[metricCacheBytes] = n.values[metricCacheCapacity] * used / 100
+			n.values[metricCacheMisses] = misses
+			return []scrape{n}
 		}
-		c := calculateCacheFit(1000, 512)
+		c := cacheFitOf(1000, "ES256", olderNode(512))
 		c.measure(reading(1000), reading(1500), 1000)
 		if c.Verdict != want || c.Calculated || (want == NotEnough && c.AdvisedMiB != 1280) {
 			t.Errorf("%v %% full: %+v", used, c)

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+
+	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/keystone-auth/keystone/internal/node/budget"
 )
 
 const (
-	// memoryPerPerson is how many bytes of KEYSTONE_MEMORY_MIB an active person needs. The token cache gets one of memoryParts.
-	memoryPerPerson = 17_000
-	memoryParts     = 10
-
 	// The advised memory has room for larger tokens, is a round number, and is enough for hashing passwords.
 	memoryMargin  = 1.25
 	memoryStepMiB = 128
@@ -21,6 +21,8 @@ const (
 	repeatedChecks = 5000
 	manyMisses     = 0.05
 
+	metricMemory        = "keystone_memory_limit_bytes"
+	metricHelperCeiling = "keystone_memory_helper_ceiling_bytes"
 	metricCacheCapacity = "keystone_view_capacity_bytes"
 	metricCacheBytes    = "keystone_view_remembered_bytes"
 	metricCacheMisses   = "keystone_view_misses_total"
@@ -46,7 +48,7 @@ func (p *People) isSample() bool { return p.SignedIn < p.Active }
 
 // preparePeopleForChecks also shows every token to every node, so that the load meets the caches of a cluster that has run for a while.
 func (s *fixtures) preparePeopleForChecks(ctx context.Context) (*People, error) {
-	if smallestMemoryMiB(s.scrapeNodes(ctx)) == 0 {
+	if memoryOfNodes(s.scrapeNodes(ctx)) == nil {
 		s.options.Say(adviceNoCacheSize) // now, and not only after minutes
 	}
 	people, err := s.preparePeople(ctx)
@@ -57,8 +59,14 @@ func (s *fixtures) preparePeopleForChecks(ctx context.Context) (*People, error) 
 	if err := s.checkOnEachNode(ctx, people.SignedIn, func(i int) int { return i }); err != nil {
 		return nil, err
 	}
+
+	algorithm, err := s.population.tokenAlgorithm()
+	if err != nil {
+		return nil, err
+	}
+
 	before := s.scrapeNodes(ctx)
-	people.Cache = calculateCacheFit(people.Active, smallestMemoryMiB(before))
+	people.Cache = calculateCacheFit(budget.CacheForPeople(people.Active, algorithm), memoryOfNodes(before))
 	if people.isSample() || people.Cache.Verdict == Unknown {
 		return people, nil
 	}
@@ -95,28 +103,59 @@ func (s *fixtures) checkOnEachNode(ctx context.Context, checks int, pick func(i 
 	return nil
 }
 
-// smallestMemoryMiB returns 0 unless every node reports the size of its cache.
-func smallestMemoryMiB(nodes []scrape) int {
-	least := math.Inf(1)
-	for _, n := range nodes {
-		least = min(least, n.values[metricCacheCapacity])
+// tokenAlgorithm reads a person's token, because the setting may name an algorithm whose key does not sign yet.
+func (p *population) tokenAlgorithm() (string, error) {
+	token, _, err := jwt.NewParser().ParseUnverified(*p.signedIn[0].access.Load(), jwt.MapClaims{})
+	if err != nil {
+		return "", fmt.Errorf("can't read the access token of a test user: %w", err)
 	}
-	return int(math.Round(least * memoryParts / (1 << 20)))
+	return token.Method.Alg(), nil
 }
 
-func adviseMiB(needed float64) int {
-	return max(leastMiB, int(math.Ceil(needed*memoryMargin/memoryStepMiB))*memoryStepMiB)
+// memoryOfNode has a total of 0 if the node reports neither its memory nor the size of its cache.
+func memoryOfNode(n scrape) budget.Memory {
+	if n.values[metricMemory] == 0 {
+		return budget.OfOlderNode(uint64(n.values[metricCacheCapacity]))
+	}
+	return budget.Memory{Total: uint64(n.values[metricMemory]), HelperCeiling: uint64(n.values[metricHelperCeiling])}
 }
 
-func calculateCacheFit(people, memoryMiB int) *CacheFit {
-	needed := float64(people) * memoryPerPerson / (1 << 20)
-	c := &CacheFit{Verdict: Enough, Calculated: true, MemoryMiB: memoryMiB, AdvisedMiB: adviseMiB(needed)}
-	switch {
-	case memoryMiB == 0:
-		c.Verdict = Unknown
-	case float64(memoryMiB) < needed:
+// memoryOfNodes returns nil unless the memory of every node is known.
+func memoryOfNodes(nodes []scrape) []budget.Memory {
+	var all []budget.Memory
+	for _, n := range nodes {
+		memory := memoryOfNode(n)
+		if memory.Total == 0 {
+			return nil
+		}
+		all = append(all, memory)
+	}
+	return all
+}
+
+// adviseMiB returns the memory to provide for a node that needs so many bytes of token cache.
+func adviseMiB(node budget.Memory, neededCache float64) int {
+	mib := node.MiBForCache(uint64(neededCache * memoryMargin))
+	steps := (mib + memoryStepMiB - 1) / memoryStepMiB
+	return max(leastMiB, steps*memoryStepMiB)
+}
+
+// calculateCacheFit judges by the worst node. Without nodes, it advises an amount that suits any number of processors.
+func calculateCacheFit(neededCache uint64, nodes []budget.Memory) *CacheFit {
+	needed := float64(neededCache)
+	if len(nodes) == 0 {
+		return &CacheFit{Verdict: Unknown, Calculated: true, AdvisedMiB: adviseMiB(budget.Memory{}, needed)}
+	}
+
+	c := &CacheFit{Verdict: Enough, Calculated: true, MemoryMiB: math.MaxInt}
+	for _, node := range nodes {
+		c.MemoryMiB = min(c.MemoryMiB, int(math.Round(float64(node.Total)/(1<<20))))
+		c.AdvisedMiB = max(c.AdvisedMiB, adviseMiB(node, needed))
+		c.Misses = max(c.Misses, 1-float64(node.TokenCache())/needed)
+	}
+
+	if c.Misses > 0 {
 		c.Verdict = NotEnough
-		c.Misses = 1 - float64(memoryMiB)/needed
 	}
 	return c
 }
@@ -134,13 +173,17 @@ func (c *CacheFit) measure(before, after []scrape, checks int) {
 		if now.values[metricCacheBytes] < now.values[metricCacheCapacity]/2 {
 			continue // nothing was evicted, so any misses are those of real users
 		}
+
 		missed := now.values[metricCacheMisses] - before[i].values[metricCacheMisses]
-		c.Misses = max(c.Misses, min(1, missed/float64(checks)))
-	}
-	if c.Misses > manyMisses {
+		share := min(1, missed/float64(checks))
+		c.Misses = max(c.Misses, share)
+		if share <= manyMisses {
+			continue
+		}
+
 		c.Verdict = NotEnough
-		held := max(0.1, 1-c.Misses) // a smaller share is too imprecise to divide by
-		c.AdvisedMiB = max(c.AdvisedMiB, adviseMiB(float64(c.MemoryMiB)/held))
+		held := max(0.1, 1-share) // a smaller share is too imprecise to divide by
+		c.AdvisedMiB = max(c.AdvisedMiB, adviseMiB(memoryOfNode(now), now.values[metricCacheCapacity]/held))
 	}
 }
 

@@ -17,7 +17,7 @@ func registerGauges(c Config) {
 		{"keystone_hash_waiting", "Logins that are waiting for their password to be checked.", func() float64 { return float64(c.Hasher.Stats().Waiting) }},
 		{"keystone_view_remembered_tokens", "Number of verified tokens that this node remembers in its cache.", func() float64 { return float64(c.View.Stats().Remembered) }},
 		{"keystone_view_remembered_bytes", "Approximate size of the cache in which this node remembers verified tokens.", func() float64 { return float64(c.View.Stats().Bytes) }},
-		{"keystone_view_capacity_bytes", "Size up to which the token cache may grow: a tenth of this node's memory.", func() float64 { return float64(c.View.Bytes) }},
+		{"keystone_view_capacity_bytes", "Size up to which the token cache may grow: at least a tenth of this node's memory.", func() float64 { return float64(c.View.Bytes) }},
 		{"keystone_view_revocations", "Revocations in memory.", func() float64 { return float64(c.View.Stats().Revocations) }},
 		{"keystone_view_clients", "Clients in memory.", func() float64 { return float64(c.View.Stats().Clients) }},
 	}

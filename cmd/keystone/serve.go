@@ -84,7 +84,7 @@ func serve(ctx context.Context, c config.Config, queue *logqueue.Queue) error {
 	c.Node.Hasher.Program = hashProgram
 	room := config.MemoryOf(c.Memory, "/").SharedBy(c.NodesOnMachine)
 	room.ShareOut(&c.Node)
-	room.LimitHeap(log)
+	room.LimitHeap(&c.Node)
 	room.WarnIfTooSmall(&c.Node)
 	var dying sync.Mutex
 	c.Node.Fatal = func(err error) {

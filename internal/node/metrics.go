@@ -26,7 +26,25 @@ func (n *Node) registry() *prometheus.Registry {
 	r.MustRegister(raftCollectors()...)
 	r.MustRegister(n.deliveryMetrics()...)
 	r.MustRegister(n.compactionMetrics()...)
+	r.MustRegister(n.memoryMetrics()...)
 	return r
+}
+
+// memoryMetrics let the load test calculate how much memory this node would need.
+func (n *Node) memoryMetrics() []prometheus.Collector {
+	total := prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "keystone_memory_limit_bytes",
+		Help: "Memory that this node may use, including its helper processes.",
+	})
+	total.Set(float64(n.config.Memory.Total))
+
+	ceiling := prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "keystone_memory_helper_ceiling_bytes",
+		Help: "Most memory that this node's helper processes could use. They get at most half of the node's memory.",
+	})
+	ceiling.Set(float64(n.config.Memory.HelperCeiling))
+
+	return []prometheus.Collector{total, ceiling}
 }
 
 // sample is a figure that is read when somebody asks for it.

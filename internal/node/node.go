@@ -26,6 +26,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/manage/site"
 	"github.com/keystone-auth/keystone/internal/node/addressguard"
+	"github.com/keystone-auth/keystone/internal/node/budget"
 	"github.com/keystone-auth/keystone/internal/node/compaction"
 	"github.com/keystone-auth/keystone/internal/node/localtime"
 	"github.com/keystone-auth/keystone/internal/notify/mail"
@@ -145,11 +146,11 @@ type Config struct {
 	ListenPacket func(network, address string) (net.PacketConn, error)
 	DiskFault    func() error
 
-	// Connections bounds those of the API, BodyMemory the bytes of requests that are being read, and TokenMemory those of
-	// the tokens that were found good; 0: the usual.
+	// Memory is what the node may use. Without it, the token cache has its default size.
+	Memory budget.Memory
+	// Connections bounds those of the API, and BodyMemory the bytes of requests that are being read; 0: the usual.
 	Connections engine.Connections
 	BodyMemory  int64
-	TokenMemory int64
 	// SearchMemory bounds what the names of all users may take while somebody searches them, in bytes; 0: 128 MiB.
 	SearchMemory int
 
@@ -303,7 +304,8 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	c := n.config
 	sealer, marker := n.secrets.sealer, n.secrets.marker
 	memory, err := view.New(view.Config{
-		Open: sealer.Open, Marks: token.Marks{Make: marker.Make, Check: marker.Check}, Own: c.Settings, Fatal: c.Fatal, Bytes: c.TokenMemory,
+		Open: sealer.Open, Marks: token.Marks{Make: marker.Make, Check: marker.Check}, Own: c.Settings, Fatal: c.Fatal,
+		Bytes:     int64(c.Memory.TokenCache()),
 		ReadIndex: func(ctx context.Context) error { return n.cluster.ReadIndex(ctx) }, Signed: n.signed.add,
 		Behind: func() bool { return !n.current.Load() },
 	}, n.store)

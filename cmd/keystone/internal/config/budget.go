@@ -2,28 +2,27 @@ package config
 
 import (
 	"cmp"
-	"log/slog"
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"strconv"
 	"strings"
 
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/node/budget"
 	"github.com/keystone-auth/keystone/internal/run/confined"
 )
 
 // The memory of a node is shared out once, at its start: password hashes, tokens, connections and the heap would else
 // each take what a machine of any size has, and a container is killed for their sum.
 
-// What a node takes of its memory, as parts of the whole. One half is for helper processes, and the other for the node's own process.
+// What a node takes of its memory, as parts of the whole. The package budget has the shares of helpers, heap and token cache.
 const (
-	partHashes = 2
 	partReader = 3 // is taken from the share of hashes while a helper process reads a file
 
-	// These lie within the node's own half.
-	partTokens      = 10
+	// These lie within the node's heap.
 	partConnections = 8
 	partBodies      = 16
 	partSearch      = 12
@@ -69,8 +68,10 @@ func (m Budget) SharedBy(nodes uint64) Budget {
 
 // ShareOut gives each part of a node its share, unless it was set by itself.
 func (m Budget) ShareOut(c *node.Config) {
-	c.Hasher.MemoryKiB = m.bytes / partHashes >> 10
-	c.TokenMemory = int64(m.bytes / partTokens)
+	workers := cmp.Or(c.Hasher.Workers, runtime.GOMAXPROCS(0))
+	c.Memory = budget.Memory{Total: m.bytes, HelperCeiling: budget.HelperCeiling(workers, c.Hasher.HelperKiB()<<10)}
+
+	c.Hasher.MemoryKiB = c.Memory.Helpers() >> 10
 	c.BodyMemory = int64(min(m.bytes/partBodies, maxBodyBytes))
 	c.SearchMemory = int(min(m.bytes/partSearch, maxSearchBytes))
 	if c.Connections.Most == 0 {
@@ -83,25 +84,21 @@ func (m Budget) ShareOut(c *node.Config) {
 }
 
 // LimitHeap has the collector keep this process within what hashing leaves. Where the limit is no firm one, or the
-// operator has set GOMEMLIMIT, it is left as it is. It also limits the helper processes that read files.
-func (m Budget) LimitHeap(log *slog.Logger) {
-	log.Info("memory", "mib", m.bytes>>20, "from", m.from,
+// operator has set GOMEMLIMIT, it is left as it is. It also limits the helper processes that read files. Call it after ShareOut.
+func (m Budget) LimitHeap(c *node.Config) {
+	c.Logger.Info("memory", "mib", m.bytes>>20, "from", m.from,
 		"detail", "This node may use "+strconv.FormatUint(m.bytes>>20, 10)+" MiB of memory. To change that amount, set KEYSTONE_MEMORY_MIB.")
 	confined.SetMemory(int64(m.bytes / partReader))
 	if !m.firm || os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
-	debug.SetMemoryLimit(int64(m.heapLimit()))
-}
-
-func (m Budget) heapLimit() uint64 {
-	rest := m.bytes - m.bytes/partHashes
-	return rest - rest/8 // the eighth is for what the collector does not see
+	debug.SetMemoryLimit(int64(c.Memory.Heap()))
 }
 
 // WarnIfTooSmall warns if a single helper process needs more than the share of all of them. Call it after LimitHeap.
 func (m Budget) WarnIfTooSmall(c *node.Config) {
-	needed := partHashes * max(c.Hasher.HelperKiB()<<10, uint64(confined.Memory()))
+	largestHelper := max(c.Hasher.HelperKiB()<<10, uint64(confined.Memory()))
+	needed := 2 * largestHelper // the helpers of a small node get half
 	if m.bytes < needed {
 		c.Logger.Warn("this node has too little memory for its helper processes, and may exceed its limit", "mib", m.bytes>>20, "needed_mib", needed>>20,
 			"detail", "Give the node more memory, and raise KEYSTONE_MEMORY_MIB if you have set it.")

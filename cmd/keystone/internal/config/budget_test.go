@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/run/confined"
 )
 
 // machine writes files as a Linux machine has them.
@@ -60,20 +62,62 @@ func TestMemoryIsSharedOut(t *testing.T) {
 	for _, mib := range []uint64{128, 256, 512, 1024, 4096, 1 << 20} {
 		var c node.Config
 		Budget{bytes: mib << 20}.ShareOut(&c)
-		taken := c.Hasher.MemoryKiB<<10 + uint64(c.TokenMemory) + uint64(c.BodyMemory) + uint64(c.SearchMemory) + uint64(c.Connections.Most)*connectionBytes
+		tokens := c.Memory.TokenCache()
+		taken := c.Hasher.MemoryKiB<<10 + tokens + uint64(c.BodyMemory) + uint64(c.SearchMemory) + uint64(c.Connections.Most)*connectionBytes
 		if taken > mib<<20*7/8 {
 			t.Errorf("of %d MiB %d are given away", mib, taken>>20)
 		}
-		if uint64(c.TokenMemory) != mib<<20/10 {
-			t.Errorf("of %d MiB, the token cache gets %d, want a tenth", mib, c.TokenMemory>>20)
-		}
-		helpers, heap := c.Hasher.MemoryKiB<<10, Budget{bytes: mib << 20}.heapLimit()
-		if helpers+heap > mib<<20 || taken-helpers > heap || mib<<20/partReader > helpers {
+		helpers, heap := c.Hasher.MemoryKiB<<10, c.Memory.Heap()
+		if helpers+heap > mib<<20 || taken-helpers > heap || min(mib<<20/partReader, uint64(confined.Memory())) > helpers {
 			t.Errorf("of %d MiB, helpers get %d, and the heap %d for shares of %d", mib, helpers>>20, heap>>20, (taken-helpers)>>20)
 		}
 		if c.Connections.PerPeer > c.Connections.Most/4 || c.Connections.PerPeer < 64 {
 			t.Errorf("with %d MiB one address may have %d of %d connections", mib, c.Connections.PerPeer, c.Connections.Most)
 		}
+	}
+}
+
+func TestHelpersGetOnlyWhatTheyCanUse(t *testing.T) {
+	type shares struct{ helpers, heap, tokenCache uint64 }
+	for _, c := range []struct {
+		mib     uint64
+		workers int
+		hashMiB uint32
+		want    shares
+	}{
+		{128, 2, 64, shares{64, 56, 12}},
+		{1024, 2, 64, shares{512, 448, 102}},
+		{3424, 2, 64, shares{1712, 1498, 342}}, // the largest node whose helpers get half
+		{4096, 2, 64, shares{1712, 2128, 577}},
+		{8192, 2, 64, shares{1712, 5968, 2011}},
+		{8192, 12, 64, shares{2512, 5168, 1611}},
+		{8192, 64, 64, shares{4096, 3584, 819}},
+		{8192, 2, 1024, shares{3632, 4048, 1051}},
+	} {
+		var config node.Config
+		config.Hasher.Workers = c.workers
+		config.Hasher.Params.MemoryKiB = c.hashMiB << 10
+
+		Budget{bytes: c.mib << 20}.ShareOut(&config)
+
+		got := shares{config.Hasher.MemoryKiB >> 10, config.Memory.Heap() >> 20, config.Memory.TokenCache() >> 20}
+		if got != c.want {
+			t.Errorf("%+v gives %+v", c, got)
+		}
+	}
+}
+
+func TestLargestHashFitsBesideAnUpload(t *testing.T) {
+	var c node.Config
+	c.Hasher.Workers = 2
+	c.Hasher.Params = secret.DefaultParams()
+	Budget{bytes: 1 << 40}.ShareOut(&c)
+
+	left := c.Hasher.MemoryKiB - 2*c.Hasher.HelperKiB() - uint64(confined.Memory())>>10
+	process := secret.HasherConfig{}.HelperKiB()
+	tooLarge := secret.Params{MemoryKiB: uint32(left-process) + 1, Passes: 1, Lanes: 1}
+	if tooLarge.Check() == nil {
+		t.Errorf("a hash may need %d KiB, for which a large node has no room", tooLarge.MemoryKiB)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 func benchNodeWithMemory(t *testing.T, mib int) bench.Target {
 	t.Helper()
-	n := testcluster.StartWith(t, 1, func(c *node.Config) { c.TokenMemory = int64(mib) << 20 / 10 }).Nodes[0]
+	n := testcluster.StartWith(t, 1, func(c *node.Config) { c.Memory.Total = uint64(mib) << 20 }).Nodes[0]
 	return bench.Target{Admin: n.Operator(), Nodes: []string{"http://" + n.Running().HTTP()}}
 }
 
