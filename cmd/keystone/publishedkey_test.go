@@ -36,9 +36,8 @@ func TestReplacePublishedKey(t *testing.T) {
 
 	w.startNode(m, serve)
 	w.shell(m, "echo '"+password+"' | keystone admin create --username ada --password-file -")
-	login := api.TokenRequest{Username: "ada", Password: password}
 	c := testprocess.Dial(t, "http://"+m.http)
-	old, err := c.Login(t.Context(), login)
+	old, err := c.Login(t.Context(), api.TokenRequest{Username: "ada", Password: password})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +66,7 @@ func TestReplacePublishedKey(t *testing.T) {
 	w.shell(m, rotate)
 	wantValid("after all steps", false)
 
-	if _, err := c.Login(t.Context(), login); err != nil {
-		t.Errorf("signing in with the new key: %v", err)
+	if _, err := c.Refresh(t.Context(), api.RefreshRequest{RefreshToken: old.RefreshToken}); err != nil {
+		t.Errorf("the session has not survived: %v", err)
 	}
 }

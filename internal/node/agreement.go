@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/keystone-auth/keystone/internal/crypto/publishedkey"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/state/settings"
@@ -25,6 +26,7 @@ type agreement struct {
 	plain  bool   // told that the issuer is no URL
 	open   bool   // told that anybody can register
 	unused bool   // told that JWT_SECRET_KEY is not used
+	public bool   // told that JWT_SECRET_KEY is published
 }
 
 // stated are the settings that somebody has set on this node, with their values.
@@ -77,6 +79,10 @@ func (a *agreement) tell() {
 			"algorithm", inForce.Algorithm, "command", "keystone settings set JWT_ALGORITHM=HS256")
 	}
 	a.unused = unused
+	if !a.public && publishedkey.Has(a.config.SharedKey.Reveal()) {
+		a.public = true
+		a.config.Logger.Warn("JWT_SECRET_KEY is a published key: replace it", "detail", publishedkey.Warning)
+	}
 	if !a.plain && inForce.Algorithm != "HS256" && !strings.HasPrefix(inForce.Issuer, "https://") && !strings.HasPrefix(inForce.Issuer, "http://") {
 		a.plain = true
 		a.config.Logger.Warn("the token issuer is not a URL, so clients that use discovery refuse it: set the URL at which clients reach the cluster",
