@@ -98,19 +98,22 @@ export async function startEmpty(program) {
 	const port = await freePorts(5);
 	const dev = await run(program, ["dev", "--json", "--port", String(port), "--demo-port", String(port + 4), "--data", join(folder, "keystone-dev")]);
 	const stop = () => dev.end().then(() => rm(folder, { recursive: true, force: true }));
-	return { ...dev.told, folder, demo: `http://localhost:${port + 4}`, stop };
+	return { ...dev.told, folder, terminal: dev.terminal, demo: `http://localhost:${port + 4}`, stop };
 }
 
 // run starts `keystone dev` and returns what it tells once the nodes serve.
 async function run(program, options) {
-	const dev = spawn(program, options, { env: { ...process.env, ...cheapHashes }, stdio: ["ignore", "pipe", "inherit"] });
+	const dev = spawn(program, options, { env: { ...process.env, ...cheapHashes }, stdio: ["ignore", "pipe", "pipe"] });
+	let terminal = "";
+	dev.stderr.setEncoding("utf8").on("data", (text) => (terminal += text));
+	dev.stderr.pipe(process.stderr);
 	const ended = new Promise((answer) => dev.once("exit", answer));
 	const end = async () => {
 		dev.kill();
 		await ended;
 	};
 	for await (const line of createInterface({ input: dev.stdout })) {
-		return { process: dev, end, told: JSON.parse(line) };
+		return { process: dev, end, terminal: () => terminal, told: JSON.parse(line) };
 	}
 	await ended;
 	throw new Error("keystone dev has not started");

@@ -4,13 +4,16 @@
 import { execFileSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { card, conclude, confirm, examine, expect, launch, openConsole, phone, photograph, report, wide } from "./browser.js";
-import { create, logIn, startEmpty } from "./cluster.js";
+import { setTimeout as pause } from "node:timers/promises";
+import { createIntrospector } from "../../../sdk/js/dist/index.js";
+import { card, conclude, confirm, examine, expect, launch, openConsole, phone, photograph, report, warnedOfLoss, wide } from "./browser.js";
+import { create, logIn, password, startEmpty } from "./cluster.js";
 
 const program = resolve(process.argv[2]);
 const browser = await launch();
 let cluster;
 let page;
+let myAPI; // the README's client
 
 const keystone = (line, input) => execFileSync(program, line.split(" "), { input, encoding: "utf8", cwd: cluster.folder, stdio: "pipe", maxBuffer: 1 << 26 });
 const countPeople = (filter) => JSON.parse(keystone(`user list --json ${filter}`)).total;
@@ -27,6 +30,61 @@ async function startAddingRole() {
 	await page.getByLabel("Select all").check();
 	await confirm(page, "Add a role", (question) => question.getByRole("radio", { name: "deckhand" }).check());
 	await page.getByText(/^Role added: [1-9]\d* of 1,100$/).waitFor();
+}
+
+// expectInSight fails unless all of the element can be seen without scrolling.
+async function expectInSight(what, locator) {
+	const measure = (element) => new Promise((answer) => {
+		new IntersectionObserver(([entry]) => answer(entry.intersectionRatio)).observe(element);
+	});
+	expect(`${what} is in sight`, (await locator.evaluate(measure)) > 0.99, true);
+}
+
+async function findInTerminal(pattern) {
+	for (const end = Date.now() + 30_000; Date.now() < end; await pause(100)) {
+		const found = cluster.terminal().match(pattern);
+		if (found) {
+			return found[0];
+		}
+	}
+	throw new Error(`keystone dev has not printed ${pattern}`);
+}
+
+// authorizeSwagger opens /docs in a new browser context, and fills in the form of one OAuth flow.
+async function authorizeSwagger(query, flow, fields) {
+	const docs = await browser.newPage({ viewport: wide });
+	docs.on("pageerror", (error) => report(docs.url(), error.message));
+	await docs.goto(`${cluster.url}/docs${query}`);
+	await docs.locator("button.authorize").click();
+
+	const dialog = docs.locator(".modal-ux");
+	await expectInSight("the user's password field", dialog.getByLabel("password:"));
+	expect("schemes without an access token", await dialog.getByText(/clientBasic|metricsToken/).count(), 0);
+	await photograph(docs, `authorize ${flow}`);
+
+	const form = dialog.locator(`div:has(> h4:has-text("${flow}"))`);
+	for (const [label, value] of Object.entries(fields)) {
+		await form.getByLabel(`${label}:`).fill(value);
+	}
+	await form.getByText("Authorize", { exact: true }).click();
+	await form.getByText("Authorized").waitFor();
+	await form.getByText("Close", { exact: true }).click();
+	return docs;
+}
+
+// tryInSwagger calls a route, and returns the body of the response.
+async function tryInSwagger(docs, method, path, fill) {
+	const route = docs.locator(`.opblock-${method}:has([data-path="${path}"])`);
+	for (const end = Date.now() + 30_000; Date.now() < end && (await route.count()) === 0; await pause(100)) {
+		await docs.mouse.wheel(0, 400); // a long list renders only the routes in sight
+	}
+	await route.locator(".opblock-summary-control").click();
+	await route.getByText("Try it out").click();
+	await fill?.(route);
+
+	const [response] = await Promise.all([docs.waitForResponse(cluster.url + path), route.locator(".execute").click()]);
+	expect(`${path} answers ${await response.text()}`, response.status(), 200);
+	return response.json();
 }
 
 const steps = {
@@ -65,6 +123,85 @@ const steps = {
 		await page.getByRole("button", { name: "Create application" }).click();
 		await page.getByText("The application was created").waitFor();
 		expect("its audiences", JSON.parse(keystone("client show shop --json")).audiences.join(), "https://orders.example");
+	},
+
+	async "register, and follow the link of the email in the terminal"() {
+		const body = JSON.stringify({ username: "mira", email: "mira@example.org", password });
+		const headers = { "Content-Type": "application/json" };
+		await fetch(`${cluster.nodes[2].http}/api/v1/users/register`, { method: "POST", headers, body });
+
+		const mira = await browser.newPage();
+		await mira.goto(cluster.url + (await findInTerminal(/\/verify-email\?token=\S+/)));
+		await mira.fill("#current_password", password);
+		await Promise.all([mira.waitForEvent("load"), mira.getByRole("button", { name: /^Confirm/ }).click()]);
+		await mira.close();
+		expect("the address is confirmed", JSON.parse(keystone("user show mira --json")).is_verified, true);
+	},
+
+	async "authorize at /docs as a user, and as a service"() {
+		const asUser = await authorizeSwagger("", "password", { username: "mira", password });
+		expect("the user", (await tryInSwagger(asUser, "get", "/api/v1/users/me")).username, "mira");
+		await asUser.close();
+
+		myAPI = JSON.parse(keystone("client create my-api --kind service --cache-lease --json"));
+		const { client_id, client_secret } = myAPI;
+		const token = await logIn(cluster, "mira", password);
+		const asService = await authorizeSwagger("?routes=all", "clientCredentials", { client_id, client_secret });
+		const enterToken = (route) => route.locator('[data-property-name="token"] input').fill(token);
+		expect("active", (await tryInSwagger(asService, "post", "/oauth2/introspect", enterToken)).active, true);
+		await asService.close();
+	},
+
+	async "the code for a service without an audience accepts a user's token"() {
+		keystone("settings set JWT_ISSUER=auth-service");
+		cluster.admin.token = await logIn(cluster, cluster.admin.username, cluster.admin.password);
+		await visit("/clients?open=my-api");
+		await page.getByText("also accepts tokens that were issued for other applications").waitFor();
+		await look("service without an audience");
+
+		const [, audience] = (await page.getByText("createIntrospector").textContent()).match(/audience: "(.*)"/);
+		const tokens = createIntrospector({ urls: [cluster.url], clientId: "my-api", clientSecret: myAPI.client_secret, audience });
+		const caller = await tokens.verify(await logIn(cluster, "mira", password));
+		expect("the caller", caller.username, "mira");
+	},
+
+	async "find the roles from the setting for second factors, and see the whole confirmation"() {
+		for (const viewport of [phone, wide]) {
+			await page.setViewportSize(viewport);
+			await visit("/settings?open=KEYSTONE_SECOND_FACTOR");
+			await page.getByRole("link", { name: "open their role" }).click();
+			await page.getByRole("link", { name: /^admin\b/ }).click();
+			await page.getByLabel("People with this role need a second factor").check();
+			await warnedOfLoss(page, "would have to set up a second factor");
+			await examine(page, "confirmation of a role");
+			await expectInSight("the question", page.getByRole("alert"));
+			await expectInSight("its button", page.getByRole("button", { name: "Save" }));
+		}
+	},
+
+	async "a refused redirect URI names the checkbox that allows it"() {
+		await visit("/clients?open=new&kind=web");
+		await page.getByRole("dialog").getByLabel("Name", { exact: true }).fill("Wiki");
+		await page.getByLabel("Everybody with an account").check();
+
+		page.quiet = true;
+		for (const [uri, advice] of [["https://wiki.example/*", /select “Allow a wildcard/], ["http://wiki.example/", /select “Allow http:.*”\.$/]]) {
+			await page.getByLabel("Redirect URIs").fill(uri);
+			await page.getByRole("button", { name: "Create application" }).click();
+			await expectInSight("the advice", page.getByText(advice));
+		}
+		await photograph(page, "refused redirect");
+		page.quiet = false;
+	},
+
+	async "the focus goes to the result of a form, and then back"() {
+		await visit("/users");
+		await page.getByText("New person").click();
+		await page.getByLabel("Username").fill("noor");
+		await page.getByRole("button", { name: "Create person" }).press("Enter");
+		await page.getByRole("dialog", { name: "Person created" }).locator(":focus").waitFor();
+		await page.getByRole("button", { name: "Done" }).press("Enter");
+		await page.locator(":focus", { hasText: "New person" }).waitFor();
 	},
 
 	async "find and export people"() {
