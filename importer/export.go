@@ -50,6 +50,8 @@ type ExportReport struct {
 	Seconds   float64       `json:"seconds"`
 	// LostApps counts the authenticator apps whose secrets cannot be opened any more.
 	LostApps int64 `json:"lost_apps,omitempty"`
+	// OverwrittenLimits has each client that had other rate limits in the database.
+	OverwrittenLimits []OverwrittenLimits `json:"overwritten_limits,omitempty"`
 }
 
 // TableReport is what an export did to a table.
@@ -202,6 +204,8 @@ type exporter struct {
 	reports  map[*target]*TableReport
 	everyone []*target
 	lostApps int64
+
+	overwritten []OverwrittenLimits
 }
 
 func (e *exporter) export(ctx context.Context, now, before *side) error {
@@ -247,6 +251,7 @@ func commit(ctx context.Context, tx pgx.Tx) error {
 func (e *exporter) report() *ExportReport {
 	now := e.change.now
 	report := &ExportReport{ClusterID: e.cluster, Index: now.index, At: now.now.Std(), Changes: e.change.before != nil, LostApps: e.lostApps}
+	report.OverwrittenLimits = e.overwritten
 	for _, t := range e.everyone {
 		report.Tables = append(report.Tables, *e.reports[t])
 	}

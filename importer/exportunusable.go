@@ -10,7 +10,8 @@ import (
 // mostNamed is how many clients, roles or users one note names.
 const mostNamed = 50
 
-// UnusableElsewhere describes the access in an export that only Keystone understands, and that the FastAPI service would lose.
+// UnusableElsewhere describes the access in an export that only Keystone understands, and that the FastAPI service would lose
+// or never end.
 func (s *Snapshot) UnusableElsewhere() (notes []string, err error) {
 	err = s.view(func(now *side) error {
 		if clients := now.clientsWithNewSecrets(); len(clients) > 0 {
@@ -19,9 +20,7 @@ func (s *Snapshot) UnusableElsewhere() (notes []string, err error) {
 		if held := now.rolesThroughGroups(); len(held) > 0 {
 			notes = append(notes, "these roles are held only through groups, so they are not in the table user_roles: "+listed(held, mostNamed))
 		}
-		if users := now.expiringUsers(); len(users) > 0 {
-			notes = append(notes, "the table users has no expiry dates, so another system keeps these accounts open: "+listed(users, mostNamed))
-		}
+		notes = append(notes, now.describeLostEnds()...)
 		return nil
 	})
 	return notes, err
@@ -37,15 +36,6 @@ func (s *side) clientsWithNewSecrets() (ids []string) {
 	return ids
 }
 
-func (s *side) expiringUsers() (names []string) {
-	for u := range userKind.all(s) {
-		if u.Active && u.ExpiresAt != 0 {
-			names = append(names, u.Username)
-		}
-	}
-	return names
-}
-
 // rolesThroughGroups returns each role with the users who hold it only in that way.
 func (s *side) rolesThroughGroups() (held []string) {
 	holders := map[string][]string{}
@@ -55,7 +45,7 @@ func (s *side) rolesThroughGroups() (held []string) {
 		}
 		for _, id := range iam.Without(access.CurrentHeldIDs(s.Reader, u), u.Roles) {
 			if role, isRole := s.Role(id); isRole {
-				holders[role.Name] = append(holders[role.Name], u.Username)
+				holders[role.Name] = append(holders[role.Name], u.Username+untilText(s.endOfRole(u, id)))
 			}
 		}
 	}

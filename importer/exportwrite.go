@@ -20,6 +20,9 @@ func (e *exporter) write(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := e.findOverwrittenLimits(ctx); err != nil {
+		return err
+	}
 	for _, g := range slices.Backward(groups) {
 		for _, t := range slices.Backward(g.targets) {
 			if err := e.remove(ctx, g, t); err != nil {

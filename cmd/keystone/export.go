@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -130,16 +131,25 @@ func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url st
 		}
 		cli.Announce(cmd, "Exported the data of the cluster to the database.")
 		noteOmissions(cmd, snapshot, o)
+		noteOverwrittenLimits(cmd, report)
 		return printExport(cmd, report)
 	}
 	out := cmd.OutOrStdout()
+	var first sync.Once
 	f := importer.Follower{
 		URL: url, Every: every, Options: options,
-		Take:    func(ctx context.Context) (*importer.Snapshot, error) { return takeSnapshot(ctx, c) },
+		Take: func(ctx context.Context) (*importer.Snapshot, error) {
+			snapshot, err := takeSnapshot(ctx, c)
+			if err == nil {
+				first.Do(func() { noteUnusableAccess(cmd, snapshot) })
+			}
+			return snapshot, err
+		},
 		Moved:   func(ctx context.Context, since *importer.Snapshot) (bool, error) { return hasMoved(ctx, c, since) },
 		Trouble: func(err error) { live.say(cli.Scrub(config.Sentence(err))) },
 		Done: func(r *importer.ExportReport) {
 			live.end()
+			noteOverwrittenLimits(cmd, r)
 			switch {
 			case o.json:
 				_ = json.NewEncoder(out).Encode(r)
@@ -243,8 +253,20 @@ func noteOmissions(cmd *cobra.Command, snapshot *importer.Snapshot, o exportOpti
 	if meta.Rows["links"] > 0 && !o.accounts {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: this export does not say which users are linked to accounts at identity providers, such as Google: to include these links, add --connected-accounts")
 	}
-	notes, _ := snapshot.UnusableElsewhere() // likewise
+	noteUnusableAccess(cmd, snapshot)
+}
+
+func noteUnusableAccess(cmd *cobra.Command, snapshot *importer.Snapshot) {
+	notes, _ := snapshot.UnusableElsewhere() // the export itself reports a snapshot that can't be read
 	for _, note := range notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: "+note)
+	}
+}
+
+func noteOverwrittenLimits(cmd *cobra.Command, r *importer.ExportReport) {
+	for _, l := range r.OverwrittenLimits {
+		fmt.Fprintf(cmd.ErrOrStderr(),
+			"note: the rate limits of the client %q were %d a minute and %d an hour, and are overwritten with %d and %d\n",
+			l.ClientID, l.OldPerMinute, l.OldPerHour, l.NewPerMinute, l.NewPerHour)
 	}
 }

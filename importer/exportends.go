@@ -1,0 +1,90 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// describeLostEnds names what ends in Keystone, but lasts in the documented tables.
+func (s *side) describeLostEnds() (notes []string) {
+	var expiring, roles, dependent, unconfirmed, passwords []string
+	for u := range userKind.all(s) {
+		roles = append(roles, s.endingRoles(u)...) // also of a disabled account, which somebody may enable there
+		if exported, _ := withExportedStanding(s.Reader, &u); !exported.Active {
+			continue
+		}
+
+		if u.ExpiresAt != 0 {
+			expiring = append(expiring, u.Username+untilText(u.ExpiresAt))
+		}
+		if access.OwnerOf(s.Reader, u).IsDirectory() {
+			dependent = append(dependent, u.Username)
+		}
+		if access.WhyNoAccess(s.Reader, u, s.now) == string(access.AddressUnconfirmed) {
+			unconfirmed = append(unconfirmed, u.Username)
+		}
+		if u.MustChangePassword {
+			passwords = append(passwords, u.Username)
+		}
+	}
+
+	note := func(text string, names []string, most int) {
+		if len(names) > 0 {
+			notes = append(notes, text+": "+listed(names, most))
+		}
+	}
+	// The lists with dates are complete, because somebody has to act on each date.
+	note("the table users has no expiry dates, so another system keeps these accounts open", expiring, len(expiring))
+	note("the table user_roles can't say when a role ends, so another system keeps these for good", roles, len(roles))
+	note("another system keeps these accounts open after their directory has ended them", dependent, mostNamed)
+	note("these accounts are closed until their address is confirmed, but active in the table users", unconfirmed, mostNamed)
+	note("another system does not know that the passwords of these users are temporary", passwords, mostNamed)
+	note("these settings end accounts or passwords, and are not in the export", s.endingSettings(), mostNamed)
+	return notes
+}
+
+// endingRoles describes those of a user's rows in user_roles that have an end date or depend on a provider.
+func (s *side) endingRoles(u iam.User) (described []string) {
+	for _, role := range s.withBackedMemberships(&u).Roles {
+		terms := access.TermsOf(s.Reader, u, role)
+		end := untilText(terms.Until)
+		if provider, exists := s.Provider(terms.Provider); exists {
+			end += " while the provider " + provider.Name + " gives it"
+		}
+		if end != "" {
+			described = append(described, u.Username+" has "+s.roleName(role)+end)
+		}
+	}
+	return described
+}
+
+// endOfRole returns when the last membership ends that gives a user the role, or 0.
+func (s *side) endOfRole(u iam.User, role iam.ID) (end iam.Time) {
+	for _, m := range u.Memberships {
+		isEarlier := m.Until != 0 && (end == 0 || m.Until < end)
+		if isEarlier && !slices.Contains(access.CurrentHeldIDs(s.Reader, access.WithoutEndedMemberships(u, m.Until)), role) {
+			end = m.Until
+		}
+	}
+	return end
+}
+
+func (s *side) endingSettings() (settings []string) {
+	if days := s.settings.Accounts.InactiveDays; days > 0 {
+		settings = append(settings, fmt.Sprint("KEYSTONE_INACTIVE_DAYS=", days))
+	}
+	if days := s.settings.Passwords.MaxAgeDays; days > 0 {
+		settings = append(settings, fmt.Sprint("PASSWORD_MAX_AGE_DAYS=", days))
+	}
+	return settings
+}
+
+func untilText(end iam.Time) string {
+	if end == 0 {
+		return ""
+	}
+	return " until " + end.Std().UTC().Format("2006-01-02 15:04 UTC")
+}

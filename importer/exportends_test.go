@@ -1,0 +1,91 @@
+package importer
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testpostgres"
+	"github.com/keystone-auth/keystone/store"
+)
+
+func TestExportNamesWhatEndsOnlyInKeystone(t *testing.T) {
+	end := iam.TimeOf(time.Date(2100, 3, 1, 0, 0, 0, 0, time.UTC))
+	editor, team, provider := id(12), id(21), id(31)
+	changes := []func(*iam.User){
+		func(u *iam.User) { u.ExpiresAt = end },
+		func(u *iam.User) {
+			u.Roles = []iam.ID{editor}
+			u.Memberships = []iam.MembershipTerms{{ID: editor, Until: end}}
+		},
+		func(u *iam.User) {
+			u.Roles = []iam.ID{editor}
+			u.Memberships = []iam.MembershipTerms{{ID: editor, Source: iam.SourceProvider, Provider: provider}}
+		},
+		func(u *iam.User) {
+			u.Groups = []iam.ID{team}
+			u.Memberships = []iam.MembershipTerms{{ID: team, Until: end}}
+		},
+		func(u *iam.User) { u.MustConfirm = true },
+		func(u *iam.User) { u.MustChangePassword = true },
+		func(u *iam.User) { u.OwningDirectory = "deleted" },
+	}
+	s := newState(t)
+	s.fill()
+	s.update(func(tx *store.Tx) {
+		tx.PutSettings(iam.Settings{Registration: iam.RegistrationVerified, Accounts: iam.AccountRules{InactiveDays: 90}})
+		tx.PutGroup(iam.Group{ID: team, Name: "Team", Roles: []iam.ID{editor}})
+		tx.PutProvider(iam.Provider{ID: provider, Name: "acme"})
+		tx.PutLink(iam.Link{User: someUser(3).ID, Provider: provider, Subject: "3"})
+		for i, change := range changes {
+			u := someUser(i + 1)
+			change(&u)
+			tx.PutUser(u)
+		}
+	})
+
+	notes, err := s.snapshot().UnusableElsewhere()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		"open: user1 until 2100-03-01 00:00 UTC",
+		"for good: user2 has editor until 2100-03-01 00:00 UTC, user3 has editor while the provider acme gives it",
+		"user_roles: editor (user4 until 2100-03-01 00:00 UTC)",
+		"active in the table users: user5",
+		"temporary: user6",
+		"ended them: user7",
+		": KEYSTONE_INACTIVE_DAYS=90",
+	} {
+		if !slices.ContainsFunc(notes, func(note string) bool { return strings.HasSuffix(note, want) }) {
+			t.Errorf("no note ends with %q:\n%s", want, strings.Join(notes, "\n"))
+		}
+	}
+}
+
+func TestExportNamesOverwrittenLimits(t *testing.T) {
+	url := testpostgres.Database(t)
+	s := newState(t)
+	s.fill()
+	expect := func(want ...OverwrittenLimits) {
+		t.Helper()
+		report, err := Export(t.Context(), url, s.snapshot(), ExportOptions{Overwrite: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(report.OverwrittenLimits, want) {
+			t.Errorf("the overwritten limits are %+v, want %+v", report.OverwrittenLimits, want)
+		}
+	}
+
+	expect()
+	query(t, url, "UPDATE service_clients SET rate_limit_per_minute = 60, rate_limit_per_hour = 1000 WHERE client_id = 'old'")
+	query(t, url, "UPDATE service_clients SET rate_limit_per_hour = 5, id = gen_random_uuid() WHERE client_id = 'page'")
+	expect(
+		OverwrittenLimits{ClientID: "old", OldPerMinute: 60, OldPerHour: 1000},
+		OverwrittenLimits{ClientID: "page", OldPerHour: 5},
+	)
+	expect()
+}
