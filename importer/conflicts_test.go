@@ -33,6 +33,9 @@ func TestConflicts(t *testing.T) {
 	if client.CodeOf(err) != "conflict" || report.Finished {
 		t.Fatalf("%v: %+v", err, report)
 	}
+	if !strings.Contains(err.Error(), `can't import the user "`) {
+		t.Errorf("the refusal names nobody: %v", err)
+	}
 	before := countUsers(t, c.Nodes[0])
 	o.OnConflict, o.Batch = api.ConflictRename, 7
 	if report, err = open(t, database).Import(t.Context(), o); err != nil {

@@ -217,7 +217,7 @@ func (s *sender) one(ctx context.Context, b *batch) error {
 		var err error
 		b.request.CountSignIns = b.kind == usersShape.kind
 		if answer, err = s.send(ctx, b.request); err != nil {
-			return err
+			return b.nameRefusedRow(err)
 		}
 	}
 	return s.record(b, answer)

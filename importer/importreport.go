@@ -52,6 +52,8 @@ type Reason struct {
 	Reason  string `json:"reason"`
 	Rows    int    `json:"rows"`
 	First   string `json:"first"` // id of one of them
+	// NameOfFirst is the username, client_id or name of that row.
+	NameOfFirst string `json:"name_of_first,omitempty"`
 }
 
 // keptReasons bounds the reasons: some hold the name that a row was given.
@@ -127,7 +129,9 @@ func (b *batch) byKey(notes []api.ImportNote) []api.ImportNote {
 		}
 	}
 	named := slices.Clone(notes)
+	labels := b.labels()
 	for i, n := range named {
+		named[i].Name = labels[seenKey{n.Kind, n.ID}]
 		if key, ok := keys[n.ID]; ok && n.Kind == usersShape.kind {
 			named[i].ID = key
 		} else if key, ok := b.keys[n.Kind+" "+n.ID]; ok {
@@ -154,7 +158,9 @@ func (r *Report) count(n api.ImportNote) {
 		}
 	}
 	if len(r.Reasons) < keptReasons {
-		r.Reasons = append(r.Reasons, Reason{Kind: n.Kind, Outcome: n.Outcome, Field: n.Field, Reason: n.Reason, Rows: 1, First: n.ID})
+		r.Reasons = append(r.Reasons, Reason{
+			Kind: n.Kind, Outcome: n.Outcome, Field: n.Field, Reason: n.Reason, Rows: 1, First: n.ID, NameOfFirst: n.Name,
+		})
 	}
 }
 

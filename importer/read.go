@@ -209,17 +209,22 @@ func (b *batch) add(r *row, size int, twins map[string]string) {
 		if named {
 			b.addRefused(r, r.table.clusterID(id), size)
 		}
-		b.notes = append(b.notes, api.ImportNote{Kind: b.kind, ID: r.name(), Outcome: api.ImportRefused, Field: r.field, Reason: r.reason, Rule: rule})
+		b.notes = append(b.notes, api.ImportNote{
+			Kind: b.kind, ID: r.name(), Name: r.label(), Outcome: api.ImportRefused,
+			Field: r.field, Reason: r.reason, Rule: rule,
+		})
 		return
 	}
 	b.size += size
 	for _, n := range r.notes {
-		b.notes = append(b.notes, api.ImportNote{Kind: b.kind, ID: r.name(), Outcome: api.ImportKept, Field: n.Field, Reason: n.Message})
+		b.notes = append(b.notes, api.ImportNote{
+			Kind: b.kind, ID: r.name(), Name: r.label(), Outcome: api.ImportKept, Field: n.Field, Reason: n.Message,
+		})
 	}
 	if r.unknown > 0 {
 		_, named := r.table.tableSpec.linked()
 		b.notes = append(b.notes, api.ImportNote{
-			Kind: b.kind, ID: r.name(), Outcome: api.ImportKept, Field: named.name,
+			Kind: b.kind, ID: r.name(), Name: r.label(), Outcome: api.ImportKept, Field: named.name,
 			Reason: fmt.Sprintf("%d of the assigned %s do not exist in the source, and are left out", r.unknown, named.name),
 		})
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -85,6 +86,11 @@ func printNotes(out io.Writer, r *importer.Report, file string) {
 		t.AppendRow(table.Row{n.Kind, n.Outcome, n.Field, n.Reason, n.Rows, n.First})
 	}
 	t.Render()
+	for _, n := range r.Reasons[:min(len(r.Reasons), shownReasons)] {
+		if n.NameOfFirst != "" {
+			fmt.Fprintf(out, "The example for %s is the %s %s.\n", cmp.Or(n.Field, n.Outcome), n.Kind, exampleRow(n))
+		}
+	}
 	tellWhereNotesAre(out, file)
 }
 

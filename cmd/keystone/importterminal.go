@@ -98,10 +98,17 @@ func printImportAtTerminal(out io.Writer, r *importer.Report, file string) {
 	fmt.Fprintln(out)
 	for _, n := range r.Reasons[:min(len(r.Reasons), shownReasons)] {
 		printWrapped(out, "- ", fmt.Sprintf("%s, %s: %s (%s; example: %s)",
-			plural.Count(n.Rows, n.Kind, n.Kind+"s"), n.Field, n.Reason, shownOutcome(out, n.Outcome), cmp.Or(n.First, "none")))
+			plural.Count(n.Rows, n.Kind, n.Kind+"s"), n.Field, n.Reason, shownOutcome(out, n.Outcome), exampleRow(n)))
 	}
 	if len(r.Reasons) > 0 {
 		tellWhereNotesAre(out, file)
 	}
 	summary(out, r)
+}
+
+func exampleRow(n importer.Reason) string {
+	if n.NameOfFirst == "" {
+		return cmp.Or(n.First, "none")
+	}
+	return fmt.Sprintf("%q with the ID %s", n.NameOfFirst, n.First)
 }
