@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/httpapi/render"
 	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/store"
@@ -80,6 +81,7 @@ func (a *API) createClient(ctx context.Context, x *engine.Exchange, r api.Create
 // describeClient is a client as administrators see it, with its secret if that was just made.
 func (a *API) describeClient(r *store.Reader, c iam.Client, secret string) api.Client {
 	out := clientOf(r, c)
+	out.Warnings = claims.DescribeUnusedSettings(r, c)
 	out.ClientSecret = secret
 	out.Environment = a.environment(out, c.AuthMethod() == iam.AuthBasic)
 	return out

@@ -6,6 +6,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/loss"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -86,6 +87,15 @@ func (a *API) describeProvider(r *store.Reader, p iam.Provider, _ string) api.Pr
 	return out
 }
 
+// describeWithOutsiders is for a single provider, because it may look at all of the provider's people.
+func (a *API) describeWithOutsiders(x *engine.Exchange) func(*store.Reader, iam.Provider, string) api.Provider {
+	return func(r *store.Reader, p iam.Provider, _ string) api.Provider {
+		out := a.describeProvider(r, p, "")
+		out.Warnings = loss.DescribeOutsiders(r, p, x.Caller.Permissions())
+		return out
+	}
+}
+
 func (a *API) providers(context.Context, *engine.Exchange, engine.Nothing) (out api.Providers, err error) {
 	err = a.Store.View(func(r *store.Reader) error {
 		out.Providers = engine.Each(r.Providers(), func(p iam.Provider) api.Provider { return a.describeProvider(r, p, "") })
@@ -96,7 +106,7 @@ func (a *API) providers(context.Context, *engine.Exchange, engine.Nothing) (out 
 
 func (a *API) provider(_ context.Context, x *engine.Exchange, _ engine.Nothing) (api.Provider, error) {
 	p, err := a.Resources.Providers().Get(x.Key("id"))
-	return applied(a, x, a.describeProvider)(&resource.Plan[iam.Provider]{Row: p}, err)
+	return applied(a, x, a.describeWithOutsiders(x))(&resource.Plan[iam.Provider]{Row: p}, err)
 }
 
 func (a *API) createProvider(ctx context.Context, x *engine.Exchange, r api.ProviderRequest) (api.Provider, error) {
@@ -104,7 +114,8 @@ func (a *API) createProvider(ctx context.Context, x *engine.Exchange, r api.Prov
 }
 
 func (a *API) patchProvider(ctx context.Context, x *engine.Exchange, r api.ProviderSettings) (api.Provider, error) {
-	return applied(a, x, a.describeProvider)(a.Resources.Providers().Update(ctx, editOf(x), x.Key("id"), api.ProviderRequest{ProviderSettings: r}))
+	change := api.ProviderRequest{ProviderSettings: r}
+	return applied(a, x, a.describeWithOutsiders(x))(a.Resources.Providers().Update(ctx, editOf(x), x.Key("id"), change))
 }
 
 func (a *API) deleteProvider(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {

@@ -40,8 +40,9 @@ func Run(ctx context.Context, s *resource.Service, caller Caller, r api.ApplyReq
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	caller.Origin.RequestID = iam.ID{} // each change has its own outcome
-	planned, err := rehearse(ctx, s, caller, r)
+	planned, warnings, err := rehearse(ctx, s, caller, r)
 	if err != nil || r.DryRun {
+		planned.Notes = append(planned.Notes, warnings...)
 		return planned, err
 	}
 	if len(planned.Changes) == 0 {
@@ -53,25 +54,32 @@ func Run(ctx context.Context, s *resource.Service, caller Caller, r api.ApplyReq
 	}
 	defer release()
 	if waited { // what was checked is no longer what there is
-		if _, err := rehearse(ctx, s, caller, r); err != nil {
+		if _, warnings, err = rehearse(ctx, s, caller, r); err != nil {
 			return api.Applied{}, err
 		}
 	}
 	real := &run{service: s, caller: caller, request: r}
-	return real.all(ctx)
+	done, err := real.all(ctx)
+	done.Notes = append(done.Notes, warnings...)
+	return done, err
 }
 
-// rehearse applies the configuration to a fork of the latest state.
-func rehearse(ctx context.Context, s *resource.Service, caller Caller, r api.ApplyRequest) (planned api.Applied, err error) {
+// rehearse applies the configuration to a fork of the latest state. The warnings come from comparing the two.
+func rehearse(
+	ctx context.Context, s *resource.Service, caller Caller, r api.ApplyRequest,
+) (planned api.Applied, warnings []string, err error) {
 	if err := s.State.CatchUp(ctx); err != nil {
-		return planned, err
+		return planned, nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, rehearsalTimeout)
 	defer cancel()
 	caller.Origin.Receipts = nil
 	err = s.Rehearse(func(fork *resource.Service, before *store.Store) (err error) {
 		trial := &run{service: fork, caller: caller, request: r, rehearsal: true}
-		if planned, err = trial.all(ctx); err == nil && r.DryRun {
+		if planned, err = trial.all(ctx); err != nil {
+			return err
+		}
+		if warnings, err = warnOfProviderChanges(before, fork, caller); err == nil && r.DryRun {
 			planned.Loss, err = countLoss(ctx, before, fork)
 		}
 		return err
@@ -80,7 +88,7 @@ func rehearse(ctx context.Context, s *resource.Service, caller Caller, r api.App
 		err = iam.Unavailable(time.Second, "Checking the configuration timed out after %s. Nothing was changed. "+
 			"Split the configuration into smaller files, or check that its metadata URLs respond.", rehearsalTimeout)
 	}
-	return planned, err
+	return planned, warnings, err
 }
 
 // awaitEarlier gives a receipt to a request that may repeat one whose changes have not reached all nodes yet.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/store"
@@ -184,6 +185,7 @@ func clients(s *resource.Service) section {
 			}
 			return ""
 		},
+		unused: claims.DescribeUnusedSettings,
 		spared: spareClient,
 		hidden: func(c iam.Client) bool { return c.Registrant != "" },
 		fed:    func(c iam.Client) bool { return c.Fed },

@@ -60,6 +60,8 @@ type list[R state.Row, S any] struct {
 	remark func(old R, spec S) (note string, skip bool)
 	// warn tells what people should know of a change that was made. Nil: nothing.
 	warn func(old, next R) string
+	// unused describes the settings of a changed row that have no effect. Nil: all have one.
+	unused func(*store.Reader, R) []string
 	// spared tells why a row is never pruned, as in "2 roles, which a directory provisions"; "": it can be. Nil: all can.
 	spared func(*store.Reader, Caller, R) string
 	// hidden tells whether dumps leave a row out. Nil: none.
@@ -278,13 +280,16 @@ func (l list[R, S]) patch(ctx context.Context, x *run, old stored[R, S], spec S)
 		}
 	}
 	change := api.AppliedChange{Action: api.ActionCreate, Kind: l.noun, Name: l.labelOf(spec)}
-	if id, _ := old.row.Revision(); !id.IsZero() {
-		change.Action = api.ActionUpdate
-		err = x.service.State.Read(func(r *store.Reader) error {
+	err = x.service.State.Read(func(r *store.Reader) error {
+		if l.unused != nil {
+			x.result.Notes = append(x.result.Notes, l.unused(r, p.Row)...)
+		}
+		if id, _ := old.row.Revision(); !id.IsZero() {
+			change.Action = api.ActionUpdate
 			change.Members = changedMembers(membersOf(old.spec), membersOf(l.describe(r, p.Row)), p.Differences)
-			return nil
-		})
-	}
+		}
+		return nil
+	})
 	x.result.Changes = append(x.result.Changes, change)
 	return err
 }

@@ -113,9 +113,11 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 				c.LimitTo(rehearsal.changed)
 			}
 		})
-		if err == nil {
-			total, total.Refused = *counted, refused
+		if err != nil {
+			return err
 		}
+		total, total.Refused = *counted, refused
+		total.Warnings, err = warnOfProviderChanges(before, fork, caller)
 		return err
 	})
 	if errors.Is(err, context.DeadlineExceeded) {

@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/login"
+	"github.com/keystone-auth/keystone/internal/manage/loss"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -50,6 +51,17 @@ func askChangedProviders(ctx context.Context, before *store.Store, fork *resourc
 		}
 	}
 	return unchecked, nil
+}
+
+// warnOfProviderChanges compares the providers of a fork with those before it.
+func warnOfProviderChanges(before *store.Store, fork *resource.Service, caller Caller) (warnings []string, err error) {
+	err = before.View(func(was *store.Reader) error {
+		return fork.State.Read(func(is *store.Reader) error {
+			warnings = loss.DescribeProviderChanges(was, is, caller.By)
+			return nil
+		})
+	})
+	return warnings, err
 }
 
 // mayAnswerDifferently tells whether a change affects whom a provider admits, or which groups it gives.

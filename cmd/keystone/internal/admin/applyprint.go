@@ -115,6 +115,7 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	if loss.AffectsCaller {
 		fmt.Fprintln(out, "The change would affect your own account too.")
 	}
+	printWarnings(out, loss.Warnings)
 	if later := loss.AfterGracePeriod; later != nil {
 		fmt.Fprintf(out, "The deadline for setting up a second factor would be %s. By then, %s would have to set one up.\n", moment(&later.At), people(later.SecondFactor))
 		fmt.Fprintln(out, "At that deadline, all sessions that were started without a second factor would end.")
@@ -122,6 +123,12 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 		if later.DevicePasswords > 0 {
 			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "would stop working at that deadline.")
 		}
+	}
+}
+
+func printWarnings(out io.Writer, warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintln(out, "Warning: "+printable(warning))
 	}
 }
 

@@ -229,6 +229,7 @@ func clientCreateCommand() *cobra.Command {
 		if err != nil {
 			return notMade("the client", made != "", "secret", made, err)
 		}
+		defer printWarnings(cmd.ErrOrStderr(), created.Warnings)
 		defer adviseNextStep(cmd, created)
 		defer noteMissingKind(cmd, created)
 		switch {
@@ -299,6 +300,7 @@ func clientUpdateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		defer printWarnings(cmd.ErrOrStderr(), changed.Warnings)
 		return presentChange(cmd, "the client "+name, before, changed, showClient)
 	})
 	cmd.Long = `Changes only the fields whose flags you pass. A flag such as --redirect-uri replaces the whole list, and an empty value

@@ -26,6 +26,7 @@ func providerCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			defer printWarnings(cmd.ErrOrStderr(), p.Warnings)
 			return printProvider(cmd, p)
 		}),
 		providerCreateCommand(), withDryRun(providerUpdateCommand()), providerTestCommand(), confirmLeaversCommand(),
@@ -187,9 +188,15 @@ func providerUpdateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			defer printWarnings(cmd.ErrOrStderr(), p.Warnings)
 			return presentChange(cmd, "the provider "+name, before, p, printProvider)
 		})
 	providerFlags(cmd.Flags(), &r)
+	cmd.Long = `Changes only the fields whose flags you pass.
+
+If you admit fewer organizations, everybody loses the sessions, API keys and device passwords that came from a sign-in
+with this provider, also in the organizations that remain. People with a passkey or a password can still sign in until
+you disable them. Add --dry-run to see who they are.`
 	defineListEdits(cmd, providerLists(api.Provider{}, &r))
 	return cmd
 }

@@ -11,7 +11,7 @@ import (
 
 // signInRule matches the requests that may make a sign-in rule stricter; see docs/run/configuration-files.md#make-a-sign-in-rule-stricter. A preview checks every
 // user, so a cluster without sites, LDAP clients and RADIUS clients makes one only for these requests.
-var signInRule = regexp.MustCompile(`(?i)second_factor|personal_api_keys|bound_access_tokens`)
+var signInRule = regexp.MustCompile(`(?i)second_factor|personal_api_keys|bound_access_tokens|"organizations"`)
 
 // printEndedCredentials tells a person at a terminal about the credentials that a change ends, unless printLastingLoss names them.
 func printEndedCredentials(w io.Writer, loss api.AccessLoss) {

@@ -31,11 +31,17 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 	yes, _ := cmd.Flags().GetBool("yes")
 	asks, question := !yes && cli.CanAsk(cmd), ""
 	err := use(ctx, c.WithReview(func(ctx context.Context, method, path string, body []byte) error {
-		evenWithoutSites := cli.AtTerminal(cmd) && signInRule.Match(body)
+		deletesProvider := method == http.MethodDelete && strings.HasPrefix(path, "/api/v1/admin/providers/")
+		evenWithoutSites := cli.AtTerminal(cmd) && (deletesProvider || signInRule.Match(body))
 		// A preview that fails decides nothing: the request itself says what is wrong with it.
 		if loss, err := previewAtSites(ctx, c, method, path, body, evenWithoutSites); err == nil {
 			if cli.AtTerminal(cmd) {
 				printEndedCredentials(cmd.ErrOrStderr(), loss)
+			}
+			if deletesProvider { // afterwards, nothing says who its people were
+				for _, warning := range loss.Warnings {
+					fmt.Fprintln(cmd.ErrOrStderr(), "Warning: "+warning)
+				}
 			}
 			if warning := printLastingLoss(cmd.ErrOrStderr(), loss); warning != "" && asks {
 				question = warning

@@ -57,7 +57,8 @@ function described(loss: Schemas["AccessLoss"], kind: string): string {
 		loss.partial && "More people may be affected, because there were too many to check",
 		...Object.entries(loss.unchecked ?? {}).map(([name, reason]) => `Keystone could not ask the provider ${name} who would lose access: ${reason}`),
 	];
-	return parts.flatMap((part) => (part ? [`${part}.`] : [])).join(" ");
+	const sentences = parts.flatMap((part) => (part ? [`${part}.`] : []));
+	return [...sentences, ...(loss.warnings ?? [])].join(" ");
 }
 
 // The questions about these kinds describe a loss themselves, which "Nobody would lose access" would seem to contradict.

@@ -5,7 +5,7 @@ import { Snippet } from "../ui/copy";
 import { Card } from "../ui/page";
 import { Suggest } from "../ui/picker";
 import { Facts } from "../ui/sheet";
-import { Badges, Loaded, Note } from "../ui/state";
+import { Badges, Loaded, Note, Warnings } from "../ui/state";
 
 // wayOf says how somebody comes to what an application allows: "Backend → Engineering → role developer".
 export const wayOf = ({ groups, role }: Schemas["AccessPath"]) => [...groups, ...(role ? [`role ${role}`] : [])].join(" → ");
@@ -45,6 +45,7 @@ function Explanation({ user, client }: { user: string; client: string }) {
 						</strong>{" "}
 						{access.reason} {access.remedy}
 					</Note>
+					<Warnings warnings={access.warnings} />
 					<Facts
 						facts={[
 							["Access through", access.paths.length > 0 && access.paths.map(wayOf).map((way) => <div key={way}>{way}</div>)],

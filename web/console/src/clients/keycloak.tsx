@@ -2,6 +2,7 @@ import { roleSource } from "../api/sources";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, invalid, Lines, Several } from "../ui/form";
 import { Picker } from "../ui/picker";
+import { Warnings } from "../ui/state";
 import type { Client } from "./client";
 
 const defaultScopes = ["address", "email", "groups", "phone", "profile"].map((value) => ({ value, label: value }));
@@ -27,10 +28,12 @@ const read = (entered: Entered) => ({
 });
 
 export default function ClientKeycloak({ client }: { client: Editable<Client> }) {
+	const { warnings } = client.row;
 	return (
 		<EditCard title="For applications written for Keycloak" of={client} read={read}>
 			{(client) => (
 				<>
+					<Warnings warnings={warnings} />
 					<Check label="Issue tokens in Keycloak's format" name="keycloak_tokens" defaultChecked={client.keycloak_tokens ?? false} hint="Access tokens get the claims realm_access, resource_access and azp. The keycloak-js library can refresh these tokens." />
 					<Picker legend="Roles in tokens" name="token_roles" source={roleSource} chosen={client.token_roles ?? []} hint="Only these roles appear in the application's tokens. Leave this empty to include all roles." />
 					<Check label="If “Roles in tokens” is empty, include no roles" name="limit_roles" defaultChecked={client.limit_roles ?? false} />

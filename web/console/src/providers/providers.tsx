@@ -11,7 +11,7 @@ import { EditForm, type Versioned } from "../ui/edit";
 import { Check, type Entered, Field, Form, Lines, Select } from "../ui/form";
 import { List } from "../ui/list";
 import { Sheet } from "../ui/sheet";
-import { Empty, Loaded } from "../ui/state";
+import { Empty, Loaded, Warnings } from "../ui/state";
 import { testProvider } from "./test";
 
 type Provider = Schemas["Provider"];
@@ -123,7 +123,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 				<Field label="Client secret" name="client_secret" type="password" hint={provider?.has_client_secret ? "Leave this empty to keep the current secret." : undefined} />
 			)}
 			{(kind === "google" || kind === "microsoft") && (
-				<Lines label="Organizations" name="organizations" values={provider?.organizations} hint={kind === "google" ? "Only people from these Google Workspace domains can sign in. Leave this empty to allow everybody." : "Enter tenant IDs. Only people from these tenants can sign in. Leave this empty to allow everybody."} />
+				<Lines label="Organizations" name="organizations" values={provider?.organizations} hint={kind === "google" ? "Only people from these Google Workspace domains can sign in with Google. Leave this empty to allow everybody." : "Enter tenant IDs. Only people from these tenants can sign in with Microsoft. Leave this empty to allow everybody."} />
 			)}
 			<SignUp provider={provider} own={kind === "oidc"} />
 			<Check label="Accept the provider's second factor instead of Keystone's" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
@@ -288,6 +288,7 @@ function ProviderSheet({ id, close }: { id: string; close: () => void }) {
 			<Loaded query={query}>
 				{(start) => (
 					<>
+						<Warnings warnings={start.row.warnings} />
 						{start.row.metadata_url && <Snippet text={start.row.metadata_url} label="Keystone’s metadata, to be imported at the provider" />}
 						{start.row.callback_url && <Snippet text={start.row.callback_url} label="Redirect URI, to be entered at the provider" />}
 						{may("admin:cluster") && <EditProvider start={start} close={close} />}

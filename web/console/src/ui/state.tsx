@@ -120,3 +120,11 @@ export function Pending({ sites }: { sites?: Schemas["PendingSites"] }) {
 	const more = sites.count > names.length ? ` and ${sites.count - names.length} more` : "";
 	return ` Pending at ${counted(sites.count, "remote site")}: ${names.join(", ")}${more}. Each site applies the change when it gets its next update from this cluster. Without an update, a site can keep allowing access until ${exactly(sites.deadline)} at the latest.`;
 }
+
+export function Warnings({ warnings = [] }: { warnings?: string[] }) {
+	return warnings.map((warning) => (
+		<Note key={warning} tone="warn">
+			{warning}
+		</Note>
+	));
+}

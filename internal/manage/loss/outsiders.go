@@ -1,0 +1,86 @@
+package loss
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/text/plural"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// maxOutsiders bounds the names in one warning. Once these people are disabled, it names the next ones.
+const maxOutsiders = 100
+
+// DescribeProviderChanges warns of what administrators don't expect when they limit, disable or delete providers.
+func DescribeProviderChanges(before, after *store.Reader, by iam.Permissions) (warnings []string) {
+	for _, old := range before.Providers() {
+		next, exists := after.Provider(old.ID)
+		if !exists {
+			next = old
+			next.Disabled = true
+		}
+
+		isLimited := !next.Disabled && access.AdmitsFewerOrganizations(old, next)
+		if isLimited && len(before.LinksTo(old.ID, 1)) > 0 {
+			warnings = append(warnings, fmt.Sprintf("Limiting the provider %s also affects the organizations that remain. "+
+				"Their people lose the sessions, API keys and device passwords that came from a sign-in with it. "+
+				"The groups and roles that it gave them return at their next sign-in.", next.Name))
+		}
+
+		isWithdrawn := !exists || (next.Disabled && !old.Disabled)
+		if isLimited || isWithdrawn {
+			warnings = append(warnings, warnOfOutsiders(next, remainingOutsiders(before, after, next), by)...)
+		}
+	}
+	return warnings
+}
+
+// DescribeOutsiders warns of the people who can sign in although the provider no longer admits them.
+func DescribeOutsiders(r *store.Reader, p iam.Provider, by iam.Permissions) []string {
+	return warnOfOutsiders(p, remainingOutsiders(r, r, p), by)
+}
+
+// remainingOutsiders reads the links from before the change, because deleting a provider removes them.
+func remainingOutsiders(before, after *store.Reader, p iam.Provider) (usernames []string) {
+	if !p.Disabled && len(p.Organizations) == 0 {
+		return nil
+	}
+
+	page := before.LinkedUsers(p.ID, iam.ID{}, usersAtOnce)
+	for len(page) > 0 {
+		for _, id := range page {
+			link, _ := before.Link(id, p.ID)
+			u, _ := after.User(id)
+			isOutsider := p.Disabled || !access.AdmitsOrganizationOf(p, link, u)
+			if isOutsider && access.HasAccess(after, u, before.Now()) && !access.ShutOutWithProvider(after, u) {
+				usernames = append(usernames, u.Username)
+			}
+		}
+		page = before.LinkedUsers(p.ID, page[len(page)-1], usersAtOnce)
+	}
+
+	slices.Sort(usernames)
+	return usernames
+}
+
+func warnOfOutsiders(p iam.Provider, usernames []string, by iam.Permissions) []string {
+	if len(usernames) == 0 {
+		return nil
+	}
+
+	names := strings.Join(usernames[:min(len(usernames), maxOutsiders)], ", ")
+	switch {
+	case !by.Grants(iam.ScopeReadUsers):
+		names = "you need the scope " + iam.ScopeReadUsers + " to see who"
+	case len(usernames) > maxOutsiders:
+		names += fmt.Sprintf(" and %d more", len(usernames)-maxOutsiders)
+	}
+
+	return []string{fmt.Sprintf("%s whom the provider %s no longer admits can still sign in, "+
+		"with a passkey, a password or another provider: %s. "+
+		`To end their access, disable them in the console, or run "keystone user disable NAME".`,
+		plural.People(len(usernames)), p.Name, names)}
+}
