@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -179,6 +180,51 @@ func TestFirstMachineIsRolledBackTwice(t *testing.T) {
 		w.settle()
 		w.rollBack(s, 0)
 		w.expectLossReported(first)
+	})
+}
+
+// One member is enough to tell the first machine of its rollback, but can't let it join again.
+func TestRolledBackNodeReportsOnItself(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		s := w.takeSnapshot()
+		w.grow()
+		w.stopUsers()
+		for _, m := range w.machines {
+			m.Stop()
+		}
+
+		first := w.machines[0]
+		s.restoreOn(first)
+		first.mayDiverge.Store(true)
+		first.Start()
+		w.within(failover, "it leads alone", first.ready)
+		w.machines[1].Start()
+
+		var status api.Cluster
+		w.within(2*failover, "its status names the folder", func() error {
+			first.supervise()
+			err := first.operator.get(base+"/admin/cluster", &status)
+			if err == nil && (len(status.Nodes) != 1 || len(status.Nodes[0].LostChanges) != 1) {
+				return fmt.Errorf("the nodes are %+v", status.Nodes)
+			}
+			return err
+		})
+
+		var checkup api.Checkup
+		w.must(first.operator.get(base+"/admin/doctor", &checkup))
+		said := fmt.Sprint(checkup.Findings)
+		for text, want := range map[string]bool{
+			"changes_lost":                 true,
+			status.Nodes[0].LostChanges[0]: true,
+			"keystone cluster recover":     true,
+			"no_admin":                     false,
+			"no_redundancy":                false,
+		} {
+			if strings.Contains(said, text) != want {
+				w.errorf("want %q: %t, in %s", text, want, said)
+			}
+		}
+		w.repair()
 	})
 }
 
