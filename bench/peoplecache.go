@@ -2,11 +2,12 @@ package bench
 
 import (
 	"context"
+	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
-
-	"github.com/golang-jwt/jwt/v5"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/node/budget"
 )
@@ -105,11 +106,16 @@ func (s *fixtures) checkOnEachNode(ctx context.Context, checks int, pick func(i 
 
 // tokenAlgorithm reads a person's token, because the setting may name an algorithm whose key does not sign yet.
 func (p *population) tokenAlgorithm() (string, error) {
-	token, _, err := jwt.NewParser().ParseUnverified(*p.signedIn[0].access.Load(), jwt.MapClaims{})
-	if err != nil {
+	encoded, _, _ := strings.Cut(*p.signedIn[0].access.Load(), ".")
+	decoded := base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(encoded))
+
+	var header struct {
+		Algorithm string `json:"alg"`
+	}
+	if err := json.NewDecoder(decoded).Decode(&header); err != nil {
 		return "", fmt.Errorf("can't read the access token of a test user: %w", err)
 	}
-	return token.Method.Alg(), nil
+	return header.Algorithm, nil
 }
 
 // memoryOfNode has a total of 0 if the node reports neither its memory nor the size of its cache.

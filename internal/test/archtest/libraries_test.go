@@ -73,7 +73,7 @@ var libraries = map[string][]string{
 	"client":                        {"github.com/valyala/fasthttp", "github.com/go-json-experiment/json"},
 	"bench/fill":                    {},
 	"bench/limits":                  {anything},
-	"bench":                         {"github.com/HdrHistogram/hdrhistogram-go", "golang.org/x/sync", "github.com/valyala/fasthttp", "github.com/go-ldap/ldap/v3", "github.com/prometheus/common", "github.com/golang-jwt/jwt/v5"},
+	"bench":                         {"github.com/HdrHistogram/hdrhistogram-go", "golang.org/x/sync", "github.com/valyala/fasthttp", "github.com/go-ldap/ldap/v3", "github.com/prometheus/common"},
 	"importer":                      {"github.com/jackc/pgx/v5", "github.com/jackc/pglogrepl", "github.com/pressly/goose/v3", "golang.org/x/sync", "go.yaml.in/yaml/v3"},
 	"importer/fill":                 {"github.com/jackc/pgx/v5"},
 	"internal/node":                 {anything},
