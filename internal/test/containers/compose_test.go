@@ -62,7 +62,11 @@ func (p project) turnOnHTTPS(t *testing.T) {
 func (p project) runCommands(t *testing.T) {
 	p.run(t, "mkdir -p 'my files/report'")
 	p.writeFile(t, "my files/people.csv", "username,email\ngrace,grace@example.org\n")
-	p.run(t, "cd 'my files'\n"+p.block(t, "bench size")+"test -s report/report.html; test -s links.csv")
+
+	// The verdict must not depend on the speed of this machine.
+	const lightLoad = "--people 10 --checks 20 --users 2 --up-to 1 --duration 2s --warmup 0s --max-p99 1m --report"
+	commands := strings.Replace(p.block(t, "bench size"), "--report", lightLoad, 1)
+	p.run(t, "cd 'my files'\n"+commands+"test -s report/report.html; test -s links.csv")
 	p.run(t, "docker compose exec -T node-2 /keystone"+composeBench)
 
 	p.run(t, "mkdir -m 755 apply")

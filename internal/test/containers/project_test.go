@@ -47,6 +47,7 @@ func newProject(t *testing.T, pagePath string) project {
 	}
 
 	p.writeFile(t, "bashrc", "")
+	p.writeFile(t, "volumes", "")
 	p.run(t, `mkdir deploy
 		cp "$SOURCE"/{docker-compose.yml,Dockerfile,LICENSE} .
 		cp -R "$SOURCE"/deploy/compose deploy
@@ -85,6 +86,7 @@ func (p project) remove(t *testing.T) {
 
 	_, err := p.try(`docker ps -aq --filter name=$COMPOSE_PROJECT_NAME | xargs -r docker rm --force --volumes
 		docker volume ls -q --filter name=$COMPOSE_PROJECT_NAME | xargs -r docker volume rm
+		sort -u volumes | xargs -r docker volume rm --force
 		docker network ls -q --filter name=$COMPOSE_PROJECT_NAME | xargs -r docker network rm
 		docker images --format '{{.Repository}}:{{.Tag}}' 'keystone:VERSION*' | xargs -r docker rmi`)
 	if err != nil {
@@ -95,7 +97,17 @@ func (p project) remove(t *testing.T) {
 // follow runs the page's block that contains the words.
 func (p project) follow(t *testing.T, words string) string {
 	t.Helper()
+	p.recordVolumes(t)
 	return p.run(t, p.block(t, words))
+}
+
+// recordVolumes lets remove find the volumes for /tmp, which have random names and outlive "docker compose down".
+func (p project) recordVolumes(t *testing.T) {
+	_, err := p.try(`docker ps -aq --filter name=$COMPOSE_PROJECT_NAME |
+		xargs -r docker inspect --format '{{range .Mounts}}{{println .Name}}{{end}}' >> volumes`)
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 // await repeats a step until it succeeds.
