@@ -9,6 +9,6 @@ export CLI_FOLDER="$PWD"
 cd "$(dirname "$(realpath "$0")")/../.."
 
 if [ -t 0 ] && [ -t 1 ]; then
-	exec docker compose run --rm cli "$@"
+	exec docker compose --progress quiet run --rm cli "$@"
 fi
-exec docker compose run --rm -T cli "$@"
+exec docker compose --progress quiet run --rm -T cli "$@"
