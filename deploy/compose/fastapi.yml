@@ -44,11 +44,13 @@ services:
       DATABASE_URL: "" # the converted one counts, because Compose would change a password with a $ in it
     volumes: ["settings:/settings:ro"]
 
-  # Follows the old database until the switch. It has no depends_on, so that starting it never recreates the nodes.
+  # Follows the old database until the switch.
+  # It keeps the image's health check, which asks node-1: with a disabled one, "up --wait" fails in Compose 2.27.
   sync:
     image: keystone:0.9.0
     pull_policy: never
     profiles: [sync]
+    depends_on: {node-1: {condition: service_healthy}}
     command: [import, sync, --sessions]
     restart: unless-stopped
     network_mode: ${CLI_NETWORK:-host}
@@ -58,7 +60,6 @@ services:
       # Docker would restart a sync that has yielded to another one, and it would take the work back.
       YIELDED_SYNC_IDLES: "1"
     volumes: ["node-1:/data", "settings:/settings:ro"]
-    healthcheck: {disable: true}
     logging:
       driver: json-file
       options: {max-size: 10m, max-file: "5"}

@@ -64,7 +64,7 @@ func (p project) runCommands(t *testing.T) {
 	p.writeFile(t, "my files/people.csv", "username,email\ngrace,grace@example.org\n")
 
 	// The verdict must not depend on the speed of this machine.
-	const lightLoad = "--people 10 --checks 20 --users 2 --up-to 1 --duration 2s --warmup 0s --max-p99 1m --report"
+	const lightLoad = "--people 10 --checks 20 --users 2 --up-to 1 --duration 2s --warmup 0s --max-p99 10s --report"
 	commands := strings.Replace(p.block(t, "bench size"), "--report", lightLoad, 1)
 	p.run(t, "cd 'my files'\n"+commands+"test -s report/report.html; test -s links.csv")
 	p.run(t, "docker compose exec -T node-2 /keystone"+composeBench)
