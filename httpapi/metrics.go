@@ -18,6 +18,7 @@ func registerGauges(c Config) {
 		{"keystone_view_remembered_tokens", "Number of verified tokens that this node remembers in its cache.", func() float64 { return float64(c.View.Stats().Remembered) }},
 		{"keystone_view_remembered_bytes", "Approximate size of the cache in which this node remembers verified tokens.", func() float64 { return float64(c.View.Stats().Bytes) }},
 		{"keystone_view_capacity_bytes", "Size up to which the token cache may grow: at least a tenth of this node's memory.", func() float64 { return float64(c.View.Bytes) }},
+		{"keystone_view_cookie_bytes", "Approximate size of the cache for the cookies of websites. It may grow to a quarter of the token cache's capacity.", func() float64 { return float64(c.View.Stats().CookieBytes) }},
 		{"keystone_view_revocations", "Revocations in memory.", func() float64 { return float64(c.View.Stats().Revocations) }},
 		{"keystone_view_clients", "Clients in memory.", func() float64 { return float64(c.View.Stats().Clients) }},
 	}
@@ -34,6 +35,9 @@ func registerGauges(c Config) {
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "keystone_view_misses_total", Help: "Times that a token check had to read the database, because the answer was not in the token cache.",
 		}, func() float64 { return float64(c.View.Stats().Misses) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "keystone_view_cookie_misses_total", Help: "Times that the check of a website's cookie had to read the database.",
+		}, func() float64 { return float64(c.View.Stats().CookieMisses) }),
 	)
 }
 

@@ -3,6 +3,7 @@ package tokens_test
 import (
 	"crypto/tls"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -15,6 +16,9 @@ import (
 
 // largeNode gives the token cache at least 2 GiB.
 const largeNode = "KEYSTONE_MEMORY_MIB=20480"
+
+// advisedMiB is what the load test advises for a million people on two processors.
+const advisedMiB = 8320
 
 func warmCrowd(b *testing.B, cluster *benchcluster.Cluster, people int) benchcluster.Load {
 	c := startCompany(cluster)
@@ -40,20 +44,33 @@ func (c *company) cacheMisses(b *testing.B) int {
 // BenchmarkMillion needs several gigabytes of free memory. Nearly all of its time goes into preparing.
 func BenchmarkMillion(b *testing.B) {
 	const quickSignatures = "JWT_ALGORITHM=EdDSA" // this shortens only the preparation, because a warm check verifies no signature
+	settings := []string{fmt.Sprint("KEYSTONE_MEMORY_MIB=", advisedMiB), "KEYSTONE_HASH_WORKERS=2", quickSignatures}
 	people := 10 * *crowd
-	c := startCompany(benchcluster.Start(b, 1, largeNode, quickSignatures))
-	tokens := c.signTokens(b, people)
+
+	c := startCompany(benchcluster.Start(b, 1, settings...))
+	sessions := c.Fill(people, c.shop.ClientID)
+	issued, _ := c.refreshAll(b, sessions[:1])
+	tokens := c.SignTokensLike(issued[0], people)
+
 	peak := c.WatchMemory()
 	many := c.warmChecks(b, tokens)
-	few := warmCrowd(b, benchcluster.Start(b, 1, largeNode, quickSignatures), *crowd)
+	few := warmCrowd(b, benchcluster.Start(b, 1, settings...), *crowd)
+
 	row := costRow(1.5, "million-introspect", checkAmong(people), benchreport.Sprintf("one among %d", *crowd))
 	before := c.cacheMisses(b)
 	benchcluster.CompareCosts(b, row, many, few)
 	if misses := c.cacheMisses(b) - before; misses > *crowd/100 {
 		b.Errorf("%d checks missed the cache during the comparison", misses)
 	}
-	what := benchreport.Sprintf("Highest private memory of a node during the introspections of %d people", people)
-	benchreport.Run(b, benchreport.WithoutTarget("million-memory", what, "MB"), []float64{peak()}, "with 20 GiB for the node")
+
+	rand.Shuffle(people, func(i, j int) { sessions[i], sessions[j] = sessions[j], sessions[i] })
+	_, rates := c.refreshAll(b, sessions[:people/50])
+	memory := benchreport.Sprintf("with %d MiB for the node", advisedMiB)
+	what := benchreport.Sprintf("Token refreshes among %d people, on one node", people)
+	benchreport.Run(b, benchreport.WithoutTarget("million-refresh", what, "/s"), rates, memory)
+
+	what = benchreport.Sprintf("Highest private memory of a node during the introspections and refreshes of %d people", people)
+	benchreport.Run(b, benchreport.WithoutTarget("million-memory", what, "MB"), []float64{peak()}, memory)
 }
 
 // BenchmarkSmallNode shows a node about three times as many people as fit into its cache.
