@@ -253,6 +253,8 @@ test-race-all: need-cc need-postgres need-slapd ## Run nearly all Go tests with 
 	@$(RACE_TEST) -p $(PACKAGES) -timeout 70m -skip $(TABLE_TESTS)'|'$(COST_TESTS) $(filter-out $(IN_ONE_PROCESS),$(CONCURRENT))
 
 check-containers: need-engine image ## Follow the Compose page on CHECK_DOCKER_HOST, and the Kubernetes page on CHECK_KUBE_CONTEXT
+	@$(NEED) promtool
+	REQUIRE_TOOLS=1 go test -vet=off -tags $(TAGS),containers -count=1 -run Prometheus ./deploy
 	go test -vet=off -tags $(TAGS),containers -count=1 -timeout 60m -v ./internal/test/containers \
 	  -dist '$(CURDIR)/bin/dist' -release $(VERSION) $(ARGS)
 

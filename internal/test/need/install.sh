@@ -38,6 +38,7 @@ for program; do
   radius-files) internal/test/need/radius.sh; continue ;;
   test-chronyd) internal/test/need/chrony.sh; continue ;;
   linux-files) internal/test/need/linux.sh; continue ;;
+  promtool) install_from_conda promtool prometheus; continue ;;
   gitea) install_from_conda gitea gitea; continue ;;
   certutil) package=libnss3-tools ;;
   gnutls-cli) package=gnutls-bin ;;
