@@ -40,6 +40,6 @@ type Finding struct {
 	Subjects []string `json:"subjects,omitzero"`
 	// The path of the manual page about this finding. Every node serves the manual.
 	Manual string `json:"manual"`
-	// True if this finding does not ring the alarm at `/health/attention`, although others with its code do.
+	// True if this finding does not raise an alert at `/health/attention`, although others with its code do.
 	Quiet bool `json:"quiet,omitzero"`
 }

@@ -9,7 +9,7 @@ groups:
         for: 1m
         annotations:
           summary: "Keystone needs attention. {{ $labels.code }}"
-          description: The alarm at /health/attention rings. Open the console, or run keystone doctor on each node.
+          description: Keystone has raised an alert at /health/attention. Open the console, or run keystone doctor on each node.
       - alert: KeystoneNodeDown
         expr: up{job="keystone"} == 0
         for: 1m

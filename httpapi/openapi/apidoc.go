@@ -564,7 +564,7 @@ var apiDoc = map[string]string{
 	"Finding.code":                                       "The code of the finding, such as `backup_missing`. A code never changes its meaning. No two findings in a response have the same code.",
 	"Finding.command":                                    "A command that helps to solve the problem. Replace placeholders such as FILE or CLIENT_ID with your own values. Leave the names of settings, such as KEYSTONE_PUBLIC_URL, as they are.",
 	"Finding.manual":                                     "The path of the manual page about this finding. Every node serves the manual.",
-	"Finding.quiet":                                      "True if this finding does not ring the alarm at `/health/attention`, although others with its code do.",
+	"Finding.quiet":                                      "True if this finding does not raise an alert at `/health/attention`, although others with its code do.",
 	"Finding.remedy":                                     "How to solve the problem.",
 	"Finding.severity":                                   "How urgent the finding is. `critical` means that something is broken or about to break. `warning` means that there is a risk. `next` marks a remaining step in setting up the cluster, or a routine task.",
 	"Finding.subjects":                                   "The names of up to 20 affected users, clients, nodes or webhooks. Included only if the caller may read these resources.",

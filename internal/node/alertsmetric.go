@@ -8,7 +8,7 @@ import (
 )
 
 var attentionDesc = prometheus.NewDesc("keystone_attention_findings",
-	"Findings of the whole cluster that ring the alarm at /health/attention. Unfinished checks count as one warning. The code is empty unless the metrics require a token.",
+	"Findings of the whole cluster that raise an alert at /health/attention. Unfinished checks count as one warning. The code is empty unless the metrics require a token.",
 	[]string{"severity", "code"}, nil)
 
 // attentionCollector tells Prometheus the verdict of /health/attention.
