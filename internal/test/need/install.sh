@@ -25,6 +25,22 @@ install_from_conda() {
   ln -sf "../$1/bin/$1" "$tools/bin/$1"
 }
 
+# Debian 12 has promtool only in the server's package, whose installation would start a service.
+unpack_promtool() (
+  if ! command -v apt-get >/dev/null; then
+    echo "promtool is missing. Put this program of Prometheus into $tools/bin." >&2
+    exit 1
+  fi
+  echo "Unpacking promtool into $tools." >&2
+  mkdir -p "$tools/promtool" "$tools/bin"
+  cd "$tools/promtool"
+  download() { apt-get download -qq promtool 2>/dev/null || apt-get download -qq prometheus; }
+  download 2>/dev/null || { apt-get update -qq && download; }
+  dpkg-deb -x ./*.deb .
+  rm ./*.deb
+  ln -sf ../promtool/usr/bin/promtool "$tools/bin/promtool"
+)
+
 packages=
 for program; do
   command -v "$program" >/dev/null && continue
@@ -38,7 +54,7 @@ for program; do
   radius-files) internal/test/need/radius.sh; continue ;;
   test-chronyd) internal/test/need/chrony.sh; continue ;;
   linux-files) internal/test/need/linux.sh; continue ;;
-  promtool) install_from_conda promtool prometheus; continue ;;
+  promtool) unpack_promtool; continue ;;
   gitea) install_from_conda gitea gitea; continue ;;
   certutil) package=libnss3-tools ;;
   gnutls-cli) package=gnutls-bin ;;
