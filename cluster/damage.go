@@ -26,7 +26,7 @@ func (n *Node) damage() error { return cmp.Or(n.config.FSM.Store.Damage(), n.log
 // dataTrouble is the part of Trouble that is about damage. Anybody may read it, so it names no paths.
 func (n *Node) dataTrouble() error {
 	if n.damage() != nil || n.Healing() {
-		return errors.New("its data was damaged, and the automatic repair has not finished yet")
+		return errors.New("its data was damaged or rolled back, and the automatic repair has not finished yet")
 	}
 	return nil
 }
