@@ -143,7 +143,7 @@ func (s *stage) linkSite(t *testing.T) *atomic.Int64 {
 	must(s.admin().AddSite(ctx, api.SiteSpec{Name: api.To("ship"), Request: request, Groups: api.To([]string{"crew"}), Clients: api.To([]string{"app"})}))(t)
 	file := must(s.admin().SiteFeed(ctx, "ship"))(t)
 	must(captain.ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: file.Fingerprint, Offline: true}))(t)
-	if fed := must(captain.ClientByID(ctx, "app"))(t); len(fed.OpenPaths.Value) != 2 {
+	if fed := must(captain.ClientByID(ctx, "app"))(t); len(fed.OpenPaths.Value) != 3 {
 		t.Errorf("the site has the open paths %q", fed.OpenPaths.Value)
 	}
 	must(captain.SetSiteLink(ctx, relay.URL))(t)
