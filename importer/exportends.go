@@ -33,7 +33,7 @@ func (s *side) describeLostEnds() (notes []string) {
 
 	note := func(text string, names []string, most int) {
 		if len(names) > 0 {
-			notes = append(notes, text+": "+listed(names, most))
+			notes = append(notes, text+": "+listed(slices.Sorted(slices.Values(names)), most))
 		}
 	}
 	// The lists with dates are complete, because somebody has to act on each date.

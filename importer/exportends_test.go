@@ -17,6 +17,7 @@ func TestExportNamesWhatEndsOnlyInKeystone(t *testing.T) {
 	changes := []func(*iam.User){
 		func(u *iam.User) { u.ExpiresAt = end },
 		func(u *iam.User) {
+			u.Username = "zoe" // first by ID, last by name
 			u.Roles = []iam.ID{editor}
 			u.Memberships = []iam.MembershipTerms{{ID: editor, Until: end}}
 		},
@@ -52,7 +53,7 @@ func TestExportNamesWhatEndsOnlyInKeystone(t *testing.T) {
 	}
 	for _, want := range []string{
 		"open: user1 until 2100-03-01 00:00 UTC",
-		"for good: user2 has editor until 2100-03-01 00:00 UTC, user3 has editor while the provider acme gives it",
+		"for good: user3 has editor while the provider acme gives it, zoe has editor until 2100-03-01 00:00 UTC",
 		"user_roles: editor (user4 until 2100-03-01 00:00 UTC)",
 		"active in the table users: user5",
 		"temporary: user6",

@@ -50,6 +50,7 @@ func (s *side) rolesThroughGroups() (held []string) {
 		}
 	}
 	for role, users := range holders {
+		slices.Sort(users)
 		held = append(held, role+" ("+listed(users, 10)+")")
 	}
 	slices.Sort(held)
