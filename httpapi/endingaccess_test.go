@@ -38,6 +38,7 @@ func TestLimitsSpareChangesThatOnlyEndAccess(t *testing.T) {
 			patch(bob, `{}`),
 			patch("/admin/users/root", `{"is_active":false}`), // the last administrator
 			patch(crew+"/members", `{"add":["root"],"remove":["bob"]}`),
+			patch(crew+"/members", `{"add":["bob","root"],"until":"`+inOneDay()+`"}`),
 			patch(shop, `{"is_active":false,"name":"Closed"}`),
 			remove("/admin/groups/empty"),
 		} {
@@ -48,6 +49,7 @@ func TestLimitsSpareChangesThatOnlyEndAccess(t *testing.T) {
 			patch("/admin/roles/clerk", `{"scopes":[]}`),
 			patch(bob, `{"role_ends":{"clerk":"`+inOneDay()+`"}}`),
 			{method: "PUT", path: v1 + bob + "/roles", json: `{"roles":["user"]}`},
+			patch(crew+"/members", `{"add":["alice","bob"],"until":"`+inOneDay()+`"}`),
 			patch(crew+"/members", `{"remove":["bob"]}`),
 			patch(crew, `{"roles":[]}`),
 			remove(crew),

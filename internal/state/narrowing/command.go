@@ -54,7 +54,7 @@ func (e effect) onlyEndsAccess(cmd fsm.Command) bool {
 		return narrowsRow(e, c.Provider.ID, (*store.Reader).Provider, compareProviders)
 
 	case *fsm.ChangeMembers:
-		return len(c.Add) == 0 && updatesAny[iam.User](e)
+		return updatesAny[iam.User](e) && (len(c.Add) == 0 || e.narrowsEachChangedUser())
 	case *fsm.DeleteGroup: // an empty group gives nobody access
 		return len(e.before.MembersOf(c.ID, iam.ID{}, 1)) > 0
 	case *fsm.DisableSiteAccount:
@@ -69,6 +69,13 @@ func (e effect) onlyEndsAccess(cmd fsm.Command) bool {
 		return slices.ContainsFunc(e.changes, func(change store.Change) bool { return change.Deleted })
 	}
 	return false
+}
+
+func (e effect) narrowsEachChangedUser() bool {
+	return !slices.ContainsFunc(e.changes, func(change store.Change) bool {
+		u, isUser := change.Row.(iam.User)
+		return isUser && !narrowsRow(e, u.ID, (*store.Reader).User, compareUsers)
+	})
 }
 
 // updatesAny tells whether the command wrote a row of that type.
