@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -45,6 +46,12 @@ func TestProxyMayAskToIgnoreTokens(t *testing.T) {
 	} {
 		if a := s.open().ask(c.request); a.status != c.status || a.header.Get("X-Auth-Username") != c.user {
 			t.Errorf("%s: %d %s, want %d for %q", name, a.status, a.body, c.status, c.user)
+		}
+	}
+
+	for target, advice := range map[string]string{ignoring: "send the cookie", verifyingWiki: "as a bearer token"} {
+		if a := s.open().ask(ask(target, "/")); !strings.Contains(a.body, advice) {
+			t.Errorf("%s: %s, want the advice %q", target, a.body, advice)
 		}
 	}
 

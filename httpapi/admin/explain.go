@@ -87,11 +87,20 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 	return api.AccessExplanation{
 		UserID: user.ID.String(), Username: user.Username, ClientID: client.ClientID, Restricted: client.Restricted(),
 		Allowed: e.Decision == access.Admitted, Decision: string(e.Decision), Remedy: e.Remedy, Paths: pathsOf(e.Standing),
-		Reason:               strings.TrimSpace(e.Decision.Reason(client) + " " + e.Passwords),
+		Reason:               strings.TrimSpace(explainDecision(e.Decision, client) + " " + e.Passwords),
 		SecondFactorRequired: e.NeedsSecondFactor, HasSecondFactor: e.HasSecondFactor,
 		Roles: e.Subject.RoleNames(), Groups: e.Subject.GroupNames(), Scopes: e.Scope, Claims: e.Claims,
 		Warnings: e.Warnings,
 	}, err
+}
+
+// explainDecision says more than Decision.Reason can, whose texts are part of the stored outcomes of commands.
+func explainDecision(d access.Decision, client *iam.Client) string {
+	if d == access.ProviderWithdrawn {
+		return "The identity provider with which the person signs in is disabled, " +
+			"is no longer connected to the account, or no longer admits their organization."
+	}
+	return d.Reason(client)
 }
 
 func pathsOf(s oauth.Standing) []api.AccessPath {

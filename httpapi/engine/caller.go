@@ -153,8 +153,18 @@ func (x *Exchange) OptionalUser() (user iam.ID) {
 	return user
 }
 
+// IgnoreAuthorization removes the Authorization header, for a website that admits only visitors with its cookie.
+func (x *Exchange) IgnoreAuthorization() {
+	x.HTTP.Request.Header.Del("Authorization")
+	x.cookieOnly = true
+}
+
 // NoCredentials says which credentials the route takes, to a caller who presents none of them.
 func (x *Exchange) NoCredentials() error {
+	if x.cookieOnly {
+		return iam.Errorf(iam.Unauthorized, "This website needs its sign-in cookie, even with a bearer token. "+
+			"Sign in to the website in a browser, and send the cookie with each request.")
+	}
 	if x.Route.Auth == ClientOrBearer {
 		return iam.Errorf(iam.Unauthorized, "You must authenticate. Send your client_id and client_secret with HTTP Basic. "+
 			"Or send your own access token as a bearer token in the Authorization header.")

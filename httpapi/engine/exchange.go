@@ -46,6 +46,7 @@ type Exchange struct {
 	presented  string // the client_id that the caller named, true or not
 	proves     bool   // the access token is or should be bound to a key
 	tokenEnded bool   // the access token has a valid signature, but has expired or was revoked
+	cookieOnly bool   // see IgnoreAuthorization
 
 	Form *form // of the body, where it is one
 

@@ -30,7 +30,7 @@ func dropIgnoredAuthorization(x *engine.Exchange) error {
 		return iam.Errorf(iam.Forbidden, "Only the reverse proxy may set tokens=ignore. Remove it from the URL.")
 	}
 
-	header.Del(fasthttp.HeaderAuthorization)
+	x.IgnoreAuthorization()
 	return nil
 }
 
