@@ -34,6 +34,7 @@ type Client struct {
 	receipt *api.Effective // see WithReceipt; may be nil
 	retries bool           // see WithRetries
 	review  *Review        // nil: none. It is a pointer so that clients stay comparable
+	pause   *Pause         // nil: none
 }
 
 // New returns a client of the node at http://host:port, https://host:port or unix:/path/of/socket.
@@ -149,6 +150,9 @@ func (c *Client) tagged(ctx context.Context, method, path string, in, out any) (
 		if err := (*c.review)(ctx, method, path, text); err != nil {
 			return "", err
 		}
+	}
+	if c.pause != nil && method == http.MethodGet {
+		return c.readWithPauses(ctx, path, out)
 	}
 	if c.retries && method != http.MethodGet {
 		return c.persist(ctx, method, path, text, out)

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 )
 
 // readBefore reads a resource that a command is about to change, so that a person at a terminal can be told what has changed. It
@@ -20,7 +21,7 @@ func readBefore[T any](ctx context.Context, cmd *cobra.Command, scope string, re
 	if !cli.AtTerminal(cmd) || cli.LacksScope(ctx, scope) {
 		return nil
 	}
-	before, err := read(ctx, name)
+	before, err := read(operator.WithoutPause(ctx), name)
 	if err != nil {
 		return nil
 	}

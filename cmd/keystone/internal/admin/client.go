@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -34,7 +35,7 @@ func clientLockDownCommand() *cobra.Command {
 			return fmt.Errorf("the client was not locked down: %w", err)
 		}
 		state := "disabled"
-		if now, err := c.ClientByID(ctx, id); err == nil && now.Fed && now.IsActive {
+		if now, err := c.ClientByID(operator.WithoutPause(ctx), id); err == nil && now.Fed && now.IsActive {
 			state = cli.Wording(cmd.OutOrStdout(),
 				"without a secret, until keystone client rotate-secret",
 				"locked down: the client has no secret at this site.\nTo create one, run \"keystone client rotate-secret\"")

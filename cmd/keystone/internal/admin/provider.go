@@ -188,7 +188,7 @@ func providerUpdateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer printWarnings(cmd.ErrOrStderr(), p.Warnings)
+			defer printWarnings(cmd.ErrOrStderr(), operator.UnshownWarnings(cmd, p.Warnings))
 			return presentChange(cmd, "the provider "+name, before, p, printProvider)
 		})
 	providerFlags(cmd.Flags(), &r)

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -113,7 +114,7 @@ func announceRenamedBuiltInRole(ctx context.Context, cmd *cobra.Command, c *clie
 	if before == nil {
 		return
 	}
-	if now, err := c.Role(ctx, before.ID); err == nil && now.Name != before.Name {
+	if now, err := c.Role(operator.WithoutPause(ctx), before.ID); err == nil && now.Name != before.Name {
 		cli.Announce(cmd, "Keystone renamed its unused built-in role %q to %q, so that your role can have this name.", before.Name, now.Name)
 	}
 }

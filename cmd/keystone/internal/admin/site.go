@@ -184,7 +184,7 @@ func (s siteCall) eachPart(part func(ctx context.Context, cursor string) (next *
 		}
 		ctx, cancel := s.renewed()
 		defer cancel()
-		next, err := part(ctx, q.Cursor)
+		next, err := part(operator.WithoutPause(ctx), q.Cursor)
 		var refusal *client.Error
 		if !errors.As(err, &refusal) || refusal.Status != http.StatusTooManyRequests || refusal.RetryAfter <= 0 || refusal.RetryAfter > time.Minute {
 			return next, err

@@ -413,7 +413,8 @@ func userLockDownCommand() *cobra.Command {
 			return fmt.Errorf("the user was not locked down: %w", err)
 		}
 		state := "disabled"
-		if u, err := c.User(ctx, ref); err == nil && u.Fed { // a site cannot disable what its center has sent
+		// a site cannot disable what its center has sent
+		if u, err := c.User(operator.WithoutPause(ctx), ref); err == nil && u.Fed {
 			state = "blocked"
 		}
 		cli.Announce(cmd, "Locked down %s, and revoked their sessions and tokens.", ref)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -70,7 +71,8 @@ func userRemoveFactorCommand() *cobra.Command {
 			return err
 		}
 		summary := fmt.Sprintf("Removed the second factor %s of %s.", id, ref)
-		if user, err := c.User(ctx, ref); err == nil && user.NeedsSetupCode { // the removal has succeeded in any case
+		// the removal has succeeded in any case
+		if user, err := c.User(operator.WithoutPause(ctx), ref); err == nil && user.NeedsSetupCode {
 			advice := "This person needs a setup code before they can sign in again. Create one with: keystone user setup-code " + user.ID
 			summary += "\n" + advice
 			if !cli.AtTerminal(cmd) {

@@ -123,9 +123,9 @@ func withToken(cmd *cobra.Command, url string, use func(ctx context.Context, c *
 	}
 	defer c.Close()
 	cmd.SetContext(cli.WithOwnScopes(cmd.Context(), token))
-	ctx, cancel := context.WithTimeout(cmd.Context(), AskTimeout)
+	ctx, cancel := context.WithTimeout(cmd.Context(), AskTimeout+longestPause)
 	defer cancel()
-	err = use(ctx, c)
+	err = use(ctx, c.WithReadPause(pauseAtRateLimit(cmd.ErrOrStderr())))
 	usedSavedLogin := file == "" && typed.Line(os.Getenv(cli.TokenVariable)) == ""
 	if usedSavedLogin && client.CodeOf(err) == "invalid_token" {
 		return fmt.Errorf("%w\nYour saved login no longer works: run \"keystone login --url %s\"", err, url)

@@ -33,16 +33,16 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 	err := use(ctx, c.WithReview(func(ctx context.Context, method, path string, body []byte) error {
 		deletesProvider := method == http.MethodDelete && strings.HasPrefix(path, "/api/v1/admin/providers/")
 		evenWithoutSites := cli.AtTerminal(cmd) && (deletesProvider || signInRule.Match(body))
+		if !evenWithoutSites {
+			warnBeforeChange(cmd, previewOrganizationWarnings(ctx, c, method, path, body))
+		}
+
 		// A preview that fails decides nothing: the request itself says what is wrong with it.
 		if loss, err := previewAtSites(ctx, c, method, path, body, evenWithoutSites); err == nil {
 			if cli.AtTerminal(cmd) {
 				printEndedCredentials(cmd.ErrOrStderr(), loss)
 			}
-			if deletesProvider { // afterwards, nothing says who its people were
-				for _, warning := range loss.Warnings {
-					fmt.Fprintln(cmd.ErrOrStderr(), "Warning: "+warning)
-				}
-			}
+			warnBeforeChange(cmd, loss.Warnings)
 			if warning := printLastingLoss(cmd.ErrOrStderr(), loss); warning != "" && asks {
 				question = warning
 				return errors.New("nothing was done")
@@ -56,7 +56,7 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 	if err := cli.Confirm(cmd, question); err != nil {
 		return err
 	}
-	again, cancel := context.WithTimeout(cmd.Context(), AskTimeout)
+	again, cancel := context.WithTimeout(cmd.Context(), AskTimeout+longestPause)
 	defer cancel()
 	return use(again, c)
 }
