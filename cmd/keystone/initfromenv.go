@@ -35,8 +35,14 @@ func (s *firstSteps) readOldService(cmd *cobra.Command) error {
 	if !flags.Changed("from-env") {
 		return nil
 	}
+
+	read := oldenv.Read
+	if settingsOnly, _ := flags.GetBool("settings-only"); settingsOnly {
+		read = oldenv.ReadAtEachStart
+	}
+
 	path, _ := flags.GetString("from-env")
-	s.old = oldenv.Read(path, config.Environment(os.Environ()))
+	s.old = read(path, config.Environment(os.Environ()))
 	if problems := s.old.Problems; len(problems) > 0 {
 		for _, problem := range problems {
 			fmt.Fprintln(cmd.ErrOrStderr(), config.Sentence(problem))
@@ -178,7 +184,7 @@ func (s *firstSteps) tellOldService(out io.Writer) {
 	if s.old == nil {
 		return
 	}
-	if len(s.join) == 0 {
+	if len(s.join) == 0 && s.old.Values["JWT_ALGORITHM"] == "HS256" {
 		printWrapped(out, "", "Tokens are signed with HS256 and the old JWT_SECRET_KEY, and name the issuer "+s.old.Values["JWT_ISSUER"]+".")
 	}
 	if s.old.Values["KEYSTONE_REGISTRATION"] == "open" {

@@ -70,3 +70,18 @@ func TestReplacePublishedKey(t *testing.T) {
 		t.Errorf("the session has not survived: %v", err)
 	}
 }
+
+func TestComposeSettingsFollowTheSwitchToES256(t *testing.T) {
+	need.FullRun(t, "runs the program")
+	w := &walkthrough{t: t}
+	m := w.machineWithEnv("DATABASE_URL=postgresql://db.invalid/auth\nJWT_ALGORITHM=ES256\n")
+
+	if out := w.shell(m, "! keystone init --from-env .env --config keystone.yaml"); !strings.Contains(out, "only HS256") {
+		t.Errorf("a move can take over only HS256:\n%s", out)
+	}
+
+	out := w.shell(m, "keystone init --from-env .env --settings-only --config keystone.yaml && cat keystone.yaml")
+	if !strings.Contains(out, `jwt_algorithm: "ES256"`) || strings.Contains(strings.ToLower(out), "jwt_secret_key") {
+		t.Errorf("want ES256 without a shared key:\n%s", out)
+	}
+}

@@ -17,7 +17,7 @@ const (
 var (
 	sharedKeyUnusedText = text{
 		sharedKeyUnused, advice, "JWT_SECRET_KEY is set but not used, because JWT_ALGORITHM is %s. Services that verify tokens with that key refuse them.",
-		"If services use the key, sign with HS256. Otherwise, remove JWT_SECRET_KEY from this node's configuration.",
+		"If services use the key, sign with HS256. Otherwise, remove JWT_SECRET_KEY from this node's configuration, and update any JWT_ALGORITHM there.",
 		"keystone settings set JWT_ALGORITHM=HS256", "move/fastapi.html",
 	}
 	sharedKeyMissingText = text{

@@ -54,6 +54,16 @@ type Service struct {
 
 // Read reads the file, and collects all of its problems. The environment supplies references, and the secrets that the file lacks.
 func Read(path string, environment map[string]string) *Service {
+	return readService(path, environment, false)
+}
+
+// ReadAtEachStart is Read for a file that stays the nodes' configuration after the move, as it does under Compose. Such
+// a file may follow the cluster's switch to ES256, and then needs no signing key.
+func ReadAtEachStart(path string, environment map[string]string) *Service {
+	return readService(path, environment, true)
+}
+
+func readService(path string, environment map[string]string, maySwitchAlgorithm bool) *Service {
 	s := &Service{Values: maps.Clone(defaults), path: path}
 	text, err := textfile.ReadFilledBytes(path, largestFile)
 	if err != nil {
@@ -65,7 +75,14 @@ func Read(path string, environment map[string]string) *Service {
 	for _, line := range badLines[:min(len(badLines), 20)] {
 		s.problem("%s:%d: the line must have the form NAME=VALUE. If the value has quotation marks, they must enclose all of it", path, line)
 	}
-	s.requireSecret(SigningKey, environment)
+
+	if maySwitchAlgorithm && s.unused["JWT_ALGORITHM"].value == "ES256" {
+		s.Values["JWT_ALGORITHM"] = "ES256"
+		delete(s.unused, "JWT_ALGORITHM")
+	} else {
+		s.requireSecret(SigningKey, environment)
+	}
+
 	s.requireSecret(DatabaseURL, environment)
 	s.reviewOldMeanings()
 	for _, setting := range config.Settings {
@@ -121,7 +138,7 @@ func (s *Service) reviewOldMeanings() {
 	delete(s.unused, "DEFAULT_USER_ROLE")
 	if cmp.Or(s.unused["PASSWORD_MAX_AGE_DAYS"].value, "0") != "0" {
 		s.Notes = append(s.Notes, "Users whose password is older than PASSWORD_MAX_AGE_DAYS must reset it before they can sign in. "+
-			"To let passwords last, set password_max_age_days to 0 in the new configuration file before you start the node.")
+			"To let passwords last, run \"keystone settings set PASSWORD_MAX_AGE_DAYS=0\" once the node has started.")
 	}
 }
 
