@@ -109,7 +109,8 @@ services:
       KEYSTONE_METRICS_TOKEN:
       KEYSTONE_TOKEN:
     working_dir: /work
-    volumes: ["node-1:/data", "secret:/run/secrets/keystone:ro", "${CLI_FOLDER:-.}:/work"]
+    # With a /tmp of its own, a backup that you save there would vanish with the container.
+    volumes: ["node-1:/data", "secret:/run/secrets/keystone:ro", "${CLI_FOLDER:-.}:/work", "/tmp:/tmp"]
 
   postgres:
     profiles: [postgres]

@@ -67,6 +67,10 @@ func (p project) runCommands(t *testing.T) {
 	const lightLoad = "--people 10 --checks 20 --users 2 --up-to 1 --duration 2s --warmup 0s --max-p99 10s --report"
 	commands := strings.Replace(p.block(t, "bench size"), "--report", lightLoad, 1)
 	p.run(t, "cd 'my files'\n"+commands+"test -s report/report.html; test -s links.csv")
+	p.run(t, `folder=$(mktemp -d /tmp/keystone-copy.XXXXXX)
+		keystone backup create "$folder/copy.ksb" --plain
+		test -s "$folder/copy.ksb"
+		rm -rf "$folder"`)
 	p.run(t, "docker compose exec -T node-2 /keystone"+composeBench)
 
 	p.run(t, "mkdir -m 755 apply")
