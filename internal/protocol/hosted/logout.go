@@ -70,7 +70,7 @@ func (s *Site) signOut(ctx context.Context, q *Request, l signin.Logout, b *iam.
 	reply, f := new(Reply), signin.Farewell{Logout: l}
 	var err error
 	if b != nil {
-		if f, err = s.SignIn.Farewell(l, *b); err != nil {
+		if f, err = s.SignIn.Farewell(ctx, l, *b); err != nil {
 			return nil, err
 		}
 	}

@@ -70,7 +70,7 @@ func (s *Service) LogOutByProvider(ctx context.Context, o fsm.Origin, r SAMLLogo
 			continue
 		}
 		if b != nil && b.ID == one.ID {
-			if f, err = s.Farewell(f.Logout, one); err != nil {
+			if f, err = s.Farewell(ctx, f.Logout, one); err != nil {
 				return f, 0, err
 			}
 		}

@@ -101,7 +101,7 @@ func (s *Service) LogoutBySAML(ctx context.Context, r SAMLLogout, b *iam.Browser
 		return l, err
 	}
 	l.Client, l.Browser = client.Name, b.ID
-	logins, err := s.samlLogins(*b)
+	logins, err := s.samlLogins(ctx, *b)
 	l.Confirmed = slices.ContainsFunc(logins, func(one samlLogin) bool {
 		named := slices.Contains(r.Sessions, one.Session.String())
 		return one.Client == client.ClientID && (named || r.Signed && len(r.Sessions) == 0 && one.Subject.NameID == r.Subject.NameID)
@@ -109,9 +109,9 @@ func (s *Service) LogoutBySAML(ctx context.Context, r SAMLLogout, b *iam.Browser
 	return l, err
 }
 
-// samlLogins are those from a browser to applications that use SAML.
-func (s *Service) samlLogins(b iam.Browser) (logins []samlLogin, err error) {
-	err = s.State.Read(func(r *store.Reader) error {
+// samlLogins are those from a browser to applications that use SAML. Another node may have opened one a moment ago.
+func (s *Service) samlLogins(ctx context.Context, b iam.Browser) (logins []samlLogin, err error) {
+	err = s.State.ReadLatest(ctx, func(r *store.Reader) error {
 		for _, session := range r.SessionsOf(b.UserID, fsm.MaxSessions) {
 			if session.Browser != b.ID || session.SAML == nil {
 				continue
@@ -127,8 +127,8 @@ func (s *Service) samlLogins(b iam.Browser) (logins []samlLogin, err error) {
 }
 
 // Farewell prepares to tell the applications that use SAML of a logout, before the browser session ends. The one that asked knows.
-func (s *Service) Farewell(l Logout, b iam.Browser) (Farewell, error) {
-	logins, err := s.samlLogins(b)
+func (s *Service) Farewell(ctx context.Context, l Logout, b iam.Browser) (Farewell, error) {
+	logins, err := s.samlLogins(ctx, b)
 	f := Farewell{Logout: l, Began: s.Now()}
 	for _, login := range logins {
 		client, known := s.View.Client(login.Client)
