@@ -104,7 +104,7 @@ func parseWish(wish string) []language.Tag {
 func (p Profile) localeChoices(t *texts) []Field {
 	languages := cmp.Or(p.Languages, Builtin())
 
-	choices := []Field{{Name: t.Profile.NoLanguage}}
+	choices := []Field{{Name: t.ProfileLanguage.None}}
 	for _, offered := range languages.all {
 		choices = append(choices, Field{Name: offered.name, Value: offered.tag})
 	}

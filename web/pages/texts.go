@@ -120,8 +120,9 @@ type texts struct {
 	}
 	Profile struct {
 		Title, Explain, Change, FirstName, LastName, EmailHint, PasswordHint, Submit, Done, EmailAsked string
-
-		LanguageHint, NoLanguage string
+	}
+	ProfileLanguage struct {
+		Hint, None string
 	}
 	Activity struct {
 		Title, About, Open, Explain, None, ByOther, SignedIn, SignInFailed, SignedOut, Created, Updated, Locked, Unlocked, Revoked string

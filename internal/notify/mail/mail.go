@@ -221,16 +221,13 @@ func (m *Mailer) giveUp(ctx context.Context, p parcel, problem iam.DeliveryProbl
 	p.report(ctx, iam.DeliveryFailed, problem)
 }
 
-// LoggedInstead is the message of LogSender's log lines, by which keystone dev finds them.
-const LoggedInstead = "e-mail not sent, but logged with its secrets, because KEYSTONE_MAIL_TO_LOG is set"
-
 // LogSender writes messages into the log, with the secrets that they hold: for trying things on one's own
 // machine, and for nothing else.
 type LogSender struct{ Log *slog.Logger }
 
 // Send implements Sender.
 func (l LogSender) Send(_ context.Context, m Message) error {
-	l.Log.Warn(LoggedInstead,
+	l.Log.Warn("e-mail not sent, but logged with its secrets, because KEYSTONE_MAIL_TO_LOG is set",
 		"detail", "Keystone writes emails to this log instead of sending them. Anybody who reads the log can use their links and codes.",
 		"to", m.To, "subject", m.Subject, "text", m.Text)
 	return nil

@@ -19,9 +19,7 @@ import (
 
 // endedLogEvents lists the messages of the newest release whose events no longer exist, each with a comment that says why.
 // A reworded message does not belong here.
-var endedLogEvents = []string{
-	"cannot release cached file pages", // the kernel reclaims them
-}
+var endedLogEvents []string
 
 var logMethod = regexp.MustCompile(`^(Debug|Info|Warn|Error)(Context)?$`)
 

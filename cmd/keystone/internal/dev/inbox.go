@@ -79,12 +79,15 @@ func (b *inbox) readNew() []mail.Message {
 	}
 }
 
+// loggedEmail begins the message of the lines that mail.LogSender writes. Log messages never change.
+const loggedEmail = "e-mail not sent, but logged"
+
 // logAttribute matches key=value or key="quoted value" in a log with LOG_FORMAT=text.
 var logAttribute = lazyregexp.New(`(\w+)=("(?:[^"\\]|\\.)*"|\S*)`)
 
 // parseLoggedEmail reads a line that mail.LogSender has written, in either log format.
 func parseLoggedEmail(line []byte) (email mail.Message, ok bool) {
-	if !bytes.Contains(line, []byte(mail.LoggedInstead)) {
+	if !bytes.Contains(line, []byte(loggedEmail)) {
 		return email, false
 	}
 

@@ -44,7 +44,7 @@ func TestInboxReturnsEachNewEmailOnce(t *testing.T) {
 			}
 		}
 
-		earlier := line + `INF request agent="` + mail.LoggedInstead + ` to=a text=b"` + "\n"
+		earlier := line + `INF request agent="` + loggedEmail + ` to=a text=b"` + "\n"
 		expect("an earlier run, and a request that quotes the message", earlier)
 		expect("an unfinished line", earlier+line[:len(line)-5])
 		expect("two new emails", earlier+line+line, email, email)
@@ -57,7 +57,7 @@ func FuzzParseLoggedEmail(f *testing.F) {
 	f.Add("Grüße \"Mira\" \\ to=eve@example.org\n\ttext=\"x\"")
 	f.Add(`{"to":"`)
 	f.Fuzz(func(t *testing.T, text string) {
-		parseLoggedEmail([]byte(mail.LoggedInstead + text))
+		parseLoggedEmail([]byte(loggedEmail + text))
 
 		if !utf8.ValidString(text) || strings.Contains(text, "\x1b") {
 			return // the log itself does not preserve such text
