@@ -234,8 +234,10 @@ check-release: ## What a release needs beyond make check: the next five targets;
 	@MAKE='$(MAKE_COMMAND)' internal/test/check.sh release
 
 # In a user namespace, root gets another ID and loses its capabilities, but keeps its build cache.
-test-without-root: ## Run the quick tests as an ordinary user
-	@$(if $(filter 0,$(shell id -u)),unshare --map-user=1000 --map-group=1000) $(MAKE) --no-print-directory test ARGS=-count=1
+WITHOUT_ROOT = $(if $(filter 0,$(shell id -u)),unshare --map-user=1000 --map-group=1000)
+test-without-root: ## Run the quick tests, and the script about unreadable files, as an ordinary user
+	@$(WITHOUT_ROOT) $(MAKE) --no-print-directory test ARGS=-count=1
+	@$(WITHOUT_ROOT) $(STAGE_TEST) -count=1 -run TestScript/unreadable ./cmd/keystone
 
 test-releases: export REQUIRE_TOOLS := 1
 test-releases: export OLDER_RELEASES := 1
