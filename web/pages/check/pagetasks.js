@@ -41,6 +41,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		await page.getByText("The link no longer works").waitFor();
 		await confirm(page, "Set a password");
 		await page.getByText("is shown only now").waitFor();
+		await page.getByRole("region", { name: "Rules" }).getByRole("checkbox", { checked: true }).waitFor(); // the form has followed the reset
 		await page.getByLabel("Account expiry date").fill("");
 		await save(page);
 		const changed = await intern();
