@@ -363,7 +363,7 @@ bench-import: need-go need-postgres ## Measure how imports scale, and the import
 	go test -tags $(TAGS) -count=1 -run '^$$' -timeout 30m -bench '^BenchmarkImport(File|Scaling)$$' -benchtime 1x ./internal/test/crash
 	MIGRATION_USERS=$(MIGRATION_USERS) go test -tags $(TAGS) -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
 
-bench-table: need-go ## Put the rows that make bench-all has measured into bench/README.md, docs/performance.md and the README
+bench-table: need-go ## Publish the main results of bench-tokens and bench-ldap in docs/performance.md and the README
 	$(GO_TEST) -count=1 -run TestPageOfPerformance ./bench/limits -update -reports '$(CURDIR)/bin/bench'
 
 ##@ Tools

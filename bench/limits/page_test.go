@@ -1,7 +1,6 @@
 package limits
 
 import (
-	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -16,82 +15,164 @@ import (
 	"github.com/keystone-auth/keystone/bench"
 )
 
-// The tables of the report are made from figuresFile, which has the latest measurement of each row in the format of a report.
 const (
-	reportPage  = "../README.md"
-	figuresFile = "testdata/figures.json"
-	tableHead   = "| row | what is measured | baseline | measured release | median | range | target | verdict | details |\n|---|---|---|---|---|---|---|---|---|\n"
+	figuresFile     = "testdata/figures.json" // the published rows, in the format of a report
+	performancePage = "../../docs/performance.md"
+	performancePlot = "../../docs/performance/latency.svg"
+	tableHead       = "| what is measured | median | range | details |\n|---|---|---|---|\n"
 )
+
+// publishedTables are the rows that users decide by, table by table. No other row is published.
+var publishedTables = [][]string{
+	{"crowd-introspect", "crowd-latency", "crowd-first-introspect", "crowd-refresh", "crowd-service-token", "crowd-login", "crowd-disable"},
+	{"caller-proxy-token", "caller-cookie"},
+	{"million-introspect", "million-refresh", "crowd-refresh-writes"},
+	{"crowd-binds-slapd"},
+}
 
 var (
 	update  = flag.Bool("update", false, "write the figures and the pages that show them")
-	reports = flag.String("reports", "", "with -update: the folder with the reports of make bench-all")
+	reports = flag.String("reports", "", "with -update: the folder with the reports of the benchmarks")
 )
 
 func TestPageOfPerformance(t *testing.T) {
-	rows := readRows(t, figuresFile)
-	if *update {
-		rows = withReports(withDefinitions(rows), readReports(t, *reports))
-		rows = slices.DeleteFunc(rows, func(r Row) bool { return r.Release == "" })
-		text, err := json.MarshalIndent(rows, "", "  ")
-		if err != nil {
-			t.Fatal(err)
-		}
-		writeFile(t, figuresFile, string(text)+"\n")
+	if *update && *reports != "" {
+		publishReports(t, filepath.Join(*reports, "rows"))
 	}
-	checkTables(t, reportPage, tableHead, tableLines(rows, false)+tableLines(rows, true))
+
+	rows := readRows(t, figuresFile)
+	page := readFile(t, performancePage)
+	for _, row := range rows {
+		if !strings.Contains(page, "measured on release "+row.Release) {
+			t.Errorf("the row %s was measured on release %s, but %s names another release", row.Name, row.Release, performancePage)
+		}
+	}
+
+	parts := strings.Split(page, tableHead)
+	if len(parts) != len(publishedTables)+1 {
+		t.Fatalf("%s must have %d tables that begin with\n%s", performancePage, len(publishedTables), tableHead)
+	}
+
+	want := parts[0]
+	for i, names := range publishedTables {
+		want += tableHead
+		for _, name := range names {
+			want += tableLine(measuredRow(t, rows, name))
+		}
+		want += withoutTable(parts[i+1])
+	}
+
+	if *update {
+		writeFile(t, performancePage, want)
+	} else if page != want {
+		t.Errorf("the tables of %s differ from %s: run make bench-table", performancePage, figuresFile)
+	}
 }
 
-// checkTables compares the lines of a page's tables that have this head. With -update, it writes them.
-func checkTables(t *testing.T, path, head string, tables ...string) {
+// publishReports replaces the figures and the plot with those that were measured again.
+func publishReports(t *testing.T, folder string) {
+	t.Helper()
+	paths, err := filepath.Glob(filepath.Join(folder, "*.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	known := readRows(t, figuresFile)
+	for _, path := range paths {
+		known = append(known, readRows(t, path)...)
+	}
+
+	rows, err := pickPublishedRows(slices.Concat(publishedTables...), known)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	text, err := json.MarshalIndent(rows, "", "  ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, figuresFile, string(text)+"\n")
+
+	if plot, err := os.ReadFile(filepath.Join(folder, filepath.Base(performancePlot))); err == nil {
+		writeFile(t, performancePlot, string(plot))
+	}
+}
+
+// pickPublishedRows returns the last full measurement of each named row. All must be of one release.
+func pickPublishedRows(names []string, known []Row) ([]Row, error) {
+	latest := map[string]Row{}
+	for _, row := range known {
+		if row.Verdict != tooShort {
+			latest[row.Name] = row
+		}
+	}
+
+	var rows []Row
+	first := latest[names[0]]
+	for _, name := range names {
+		row := latest[name]
+		if row.Release == "" || row.Release != first.Release {
+			return nil, fmt.Errorf("%s is of release %q, and %s of %q: measure all published rows", first.Name, first.Release, name, row.Release)
+		}
+		rows = append(rows, row)
+	}
+	return rows, nil
+}
+
+func TestReportsReplaceOnlyTheirRows(t *testing.T) {
+	names := []string{"a", "b"}
+	known := []Row{
+		{Name: "a", Release: "1.0"},
+		{Name: "b", Release: "1.0"},
+		{Name: "a", Release: "1.0", Detail: "again"},
+		{Name: "b", Release: "1.0", Verdict: tooShort},
+		{Name: "unpublished", Release: "2.0"},
+	}
+
+	rows, err := pickPublishedRows(names, known)
+	if want := []Row{known[2], known[1]}; err != nil || !slices.Equal(rows, want) {
+		t.Errorf("got %+v, %v; want %+v", rows, err, want)
+	}
+
+	if rows, err := pickPublishedRows(names, append(known, Row{Name: "b", Release: "2.0"})); err == nil {
+		t.Errorf("two releases are mixed: %+v", rows)
+	}
+}
+
+func measuredRow(t *testing.T, rows []Row, name string) Row {
+	t.Helper()
+	i := slices.IndexFunc(rows, func(r Row) bool { return r.Name == name })
+	if i < 0 {
+		t.Fatalf("the row %s is not measured", name)
+	}
+	return rows[i]
+}
+
+func tableLine(r Row) string {
+	median := withUnit(formatFigure(r.Figure.Median, r.Unit), strings.Replace(r.Unit, "/s", "per second", 1))
+	if r.Against != "" {
+		median += " × " + r.Against
+	}
+
+	what := strings.ToUpper(r.What[:1]) + r.What[1:]
+	return fmt.Sprintf("| %s | %s | %s | %s |\n", what, median, formatRange(r.Figure, r.Unit), r.Detail)
+}
+
+func readRows(t *testing.T, path string) (rows []Row) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(readFile(t, path)), &rows); err != nil {
+		t.Fatalf("%s: %v", path, err)
+	}
+	return rows
+}
+
+func readFile(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	parts := strings.Split(string(text), head)
-	if len(parts) != len(tables)+1 {
-		t.Fatalf("%s must have %d tables that begin with\n%s", path, len(tables), head)
-	}
-	page := parts[0]
-	for i, lines := range tables {
-		page += head + lines + withoutTable(parts[i+1])
-	}
-	if *update {
-		writeFile(t, path, page)
-	} else if page != string(text) {
-		t.Errorf("the tables of %s differ from %s: run make bench-table", path, figuresFile)
-	}
-}
-
-func TestReportsReplaceOnlyTheirRows(t *testing.T) {
-	measured := func(name, against, release string, figure float64) Row {
-		r := Row{Name: name, What: "it", Against: against, Unit: "×", Target: 0.9, AtLeast: true, Release: release}
-		r.Record([]float64{figure}, "")
-		return r
-	}
-	short := measured("b", "bare", "2.0", 1)
-	short.Verdict = tooShort
-	rows := withReports(
-		[]Row{measured("a", "bare", "1.0", 1), measured("a", otherBuild, "1.0", 1), measured("b", "bare", "1.0", 1234)},
-		[]Row{measured("a", "bare", "2.0", 0.5), short})
-	want := "| `a` | it | bare | 2.0 | **0.50** | – | ≥ 0.9 | missed |  |\n" +
-		"| `b` | it | bare | 1.0 | 1,234 | – | ≥ 0.9 | met |  |\n"
-	if got := tableLines(rows, false); got != want {
-		t.Errorf("the table is\n%swant\n%s", got, want)
-	}
-}
-
-func readRows(t *testing.T, path string) (rows []Row) {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(text, &rows)
-	}
-	if err != nil {
-		t.Fatalf("%s: %v", path, err)
-	}
-	return rows
+	return string(text)
 }
 
 func writeFile(t *testing.T, path, text string) {
@@ -101,106 +182,11 @@ func writeFile(t *testing.T, path, text string) {
 	}
 }
 
-func readReports(t *testing.T, folder string) (rows []Row) {
-	t.Helper()
-	if folder == "" {
-		return nil
-	}
-	for _, pattern := range []string{"limits.json", "release/limits.json", "rows/*.json"} {
-		paths, err := filepath.Glob(filepath.Join(folder, pattern))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, path := range paths {
-			found := readRows(t, path)
-			if slices.ContainsFunc(found, func(r Row) bool { return r.Release == "" }) {
-				t.Fatalf("%s does not say which release was measured: measure again, or delete the file", path)
-			}
-			rows = append(rows, found...)
-		}
-	}
-	return rows
-}
-
-func indexOfRow(rows []Row, like Row) int {
-	return slices.IndexFunc(rows, func(r Row) bool { return r.Name == like.Name && r.comparesBuilds() == like.comparesBuilds() })
-}
-
-// withDefinitions returns the rows of this package with today's texts and targets and the recorded figures, and then the other rows.
-func withDefinitions(recorded []Row) (rows []Row) {
-	for _, m := range slices.Concat(measurements(), comparisons(new(testbed))) {
-		row := m.row
-		if i := indexOfRow(recorded, row); i >= 0 {
-			old := recorded[i]
-			row.Figure, row.Detail, row.Release, row.AgainstRelease = old.Figure, old.Detail, old.Release, old.AgainstRelease
-			recorded = slices.Delete(recorded, i, i+1)
-		}
-		if row.Release != "" {
-			row.Verdict = row.judge()
-		}
-		rows = append(rows, row)
-	}
-	return append(rows, recorded...)
-}
-
-// withReports replaces the rows that were measured again. All others keep their figures and their release.
-func withReports(rows, measured []Row) []Row {
-	for _, row := range measured {
-		switch i := indexOfRow(rows, row); {
-		case row.Verdict == tooShort:
-		case i >= 0:
-			rows[i] = row
-		default:
-			rows = append(rows, row)
-		}
-	}
-	return rows
-}
-
 func withoutTable(text string) string {
 	for strings.HasPrefix(text, "|") {
 		_, text, _ = strings.Cut(text, "\n")
 	}
 	return text
-}
-
-var withMarkdown = strings.NewReplacer(
-	"/auth/verify", "`/auth/verify`", "generator wrk", "generator `wrk`", "keystone binary", "`keystone` binary",
-)
-
-func tableLines(rows []Row, ofBuilds bool) string {
-	var b strings.Builder
-	for _, r := range rows {
-		if r.comparesBuilds() != ofBuilds {
-			continue
-		}
-		plain := Options{}.ForPeople(r)
-		median, spread := withUnit(formatFigure(r.Figure.Median, r.Unit), r.Unit), formatRange(r.Figure, r.Unit)
-		verdict := cmp.Or(map[string]string{Met: "met", Nearly: plain.Verdict, Missed: "missed"}[r.Verdict], "–")
-		if r.Verdict == Nearly || r.Verdict == Missed {
-			median = "**" + median + "**"
-		}
-		cells := []string{
-			"`" + r.Name + "`", withMarkdown.Replace(plain.What), withMarkdown.Replace(cmp.Or(r.AgainstRelease, plain.Against, "–")),
-			r.Release, median, spread, formatTarget(r), verdict, plain.Detail,
-		}
-		fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | "))
-	}
-	return b.String()
-}
-
-func formatTarget(r Row) string {
-	number := strconv.FormatFloat(r.Target, 'f', -1, 64)
-	if r.Target >= 1000 {
-		number = formatFigure(r.Target, r.Unit)
-	}
-	switch {
-	case !r.HasTarget():
-		return "–"
-	case r.AtLeast:
-		return "≥ " + number
-	}
-	return "≤ " + number
 }
 
 func withUnit(number, unit string) string {

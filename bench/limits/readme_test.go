@@ -16,9 +16,8 @@ const (
 // headlines are the README's other figures: the name of a row, and a sentence with a place for the row's median.
 var headlines = []struct{ row, sentence string }{
 	{"crowd-disable", "Disabling a user takes %s ms on three idle nodes. After that, no node accepts the user's tokens."},
-	{"crowd-binds-slapd", "With 20,000 people, device passwords and TLS, a single node answers LDAP binds at %s times the rate of OpenLDAP."},
-	{"private-memory", "An idle node of a new cluster needs %s MB of private memory."},
-	{"crowd-tokens-memory", "A node that checks the tokens of 100,000 people needs up to %s MB."},
+	{"crowd-refresh", "The cluster refreshes %s tokens per second."},
+	{"crowd-login", "The cluster handles %s password sign-ins per second. Hashing is slow by design, so more sign-ins need more processors."},
 }
 
 func introspectionHeadlines(t *testing.T, rows []Row) string {

@@ -23,7 +23,7 @@ func TestPlainWordsKeepTheNumbers(t *testing.T) {
 }
 
 func TestPlainWordsFitTheRecordedDetails(t *testing.T) {
-	for _, r := range readRows(t, figuresFile) {
+	for _, r := range readRows(t, "testdata/details.json") {
 		if got := (Options{}).ForPeople(r).Detail; strings.Contains(got, " a second") || strings.Contains(got, "%!") {
 			t.Errorf("%s: %q became %q", r.Name, r.Detail, got)
 		}
