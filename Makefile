@@ -230,7 +230,7 @@ check-machine: bundle ## Install, upgrade and reboot the package in a Debian gue
 .PHONY: check-release test-without-root test-releases check-darwin check-routines test-race-all check-containers vulnerabilities
 
 check-release: export REQUIRE_TOOLS := 1
-check-release: ## What a release needs beyond make check: the next five targets; needs root on Debian
+check-release: ## Run the targets from test-without-root to test-race-all; needs root on Debian
 	@MAKE='$(MAKE_COMMAND)' internal/test/check.sh release
 
 # In a user namespace, root gets another ID and loses its capabilities, but keeps its build cache.
