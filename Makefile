@@ -22,7 +22,7 @@ BASELINE ?= $(shell awk 'END { print $$1 }' internal/test/release/releases.txt)
 export CGO_ENABLED := 0
 # One set of flags for the program and the tests, so that each package is compiled once. Debugging information would only be stripped again.
 export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
-# The compiler and the linker collect garbage only near 1 GiB, which saves a sixth of their time. Tests and nodes are not affected.
+# The compiler and the linker collect garbage only near 1 GiB, which saves about a tenth of their time. Tests and nodes are not affected.
 GOFLAGS += '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 export PATH := $(PATH):$(shell internal/test/need/tools.sh)/bin
 
