@@ -57,7 +57,8 @@ func bottleneckOf(s Step, sharesMachine bool) (_ Bottleneck, advice string) {
 		return LoadGenerator, fmt.Sprintf("The load generator's machine was %s busy, and the load generator alone used %s. Run the test from a larger, idle machine.",
 			wholePercent(max(s.AllCPU, s.OwnCPU)), wholePercent(s.OwnCPU))
 	case s.waitedForHashes() && s.operation(opLogin).Latency.Min > queueing.Microseconds():
-		return Hashing, "Even the fastest sign-in took over a second. Use faster processors, or stop other programs that keep them busy."
+		return Hashing, fmt.Sprintf("At %s of your load, even the fastest sign-in took over a second. "+
+			"Use faster processors, or stop other programs that keep them busy.", percent(s.Factor))
 	case s.waitedForHashes():
 		return Hashing, "Add processors or nodes. Each processor needs 160 MiB of memory for hashing."
 	case u == nil:

@@ -128,7 +128,13 @@ func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Re
 		}
 		s.options.Say("warming up")
 		s.measureStep(ctx, streams, d, firstFactor, plan.Warmup)
+		tried := map[float64]bool{}
 		steps := climb(ctx, d.lowestFactor(), d.UpTo, func(factor float64) Step {
+			if tried[factor] {
+				s.options.Say("repeating a failed step, to rule out a short stall; the table shows the second try")
+			}
+			tried[factor] = true
+
 			step := s.measureStep(ctx, streams, d, factor, plan.Duration)
 			if ctx.Err() == nil {
 				s.options.Say(fmt.Sprintf("%s of your load (%s): %s", percent(factor), d.describe(factor), step.Result()))

@@ -25,8 +25,8 @@ func introspectionHeadlines(t *testing.T, rows []Row) string {
 	latency := measuredRow(t, rows, "crowd-latency")
 	rate, _, _ := strings.Cut(ratio.Detail, " ")
 	return fmt.Sprintf("- One of three nodes checks %s tokens per second, for 100,000 people, with TLS, an access rule and 50 writes per second. "+
-		"At 5,000 checks per second, 99 %% are answered within %s ms. The highest rate is %s times that of a TLS handler that does nothing.\n",
-		rate, formatFigure(latency.Figure.Median, latency.Unit), formatFigure(ratio.Figure.Median, ratio.Unit))
+		"That is %.0f %% of the rate of a TLS server that checks nothing. At 5,000 checks per second, 99 %% are answered within %s ms.\n",
+		rate, 100*ratio.Figure.Median, formatFigure(latency.Figure.Median, latency.Unit))
 }
 
 // TestPageOfPerformanceInTheREADME runs after TestPageOfPerformance, which writes the figures.
