@@ -101,7 +101,7 @@ func (s *Service) authorizationCode(ctx context.Context, r request) (authorizati
 	}
 	r.Origin.Diagnosis.About(code.User)
 
-	if err := code.Grant.proven(r.RedirectURI, r.Verifier); err != nil {
+	if err := code.Grant.checkRedirectAndVerifier(r.RedirectURI, r.Verifier); err != nil {
 		return authorization{}, err
 	}
 
@@ -167,8 +167,8 @@ func (s *Service) spendCode(
 	return committed{session: redeemed.Session, index: result.Index, issued: redeemed.Session.CreatedAt}, nil
 }
 
-// proven checks that the redirect URI and the PKCE verifier match the authorization request.
-func (g Grant) proven(redirectURI, verifier string) error {
+// checkRedirectAndVerifier checks that the redirect URI and the PKCE verifier match the authorization request.
+func (g Grant) checkRedirectAndVerifier(redirectURI, verifier string) error {
 	usesPKCE := g.Challenge != ""
 	needsRedirectURI := !usesPKCE && !g.ImpliedRedirect // with PKCE, OAuth 2.1 §4.1.3 omits the parameter
 

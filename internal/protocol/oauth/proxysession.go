@@ -34,7 +34,7 @@ func (s *Service) OpenProxySession(
 	if !usesPKCE || hasExpired {
 		return "", id, badCode()
 	}
-	if err := code.Grant.proven(redirectURI, verifier); err != nil {
+	if err := code.Grant.checkRedirectAndVerifier(redirectURI, verifier); err != nil {
 		return "", id, err
 	}
 
