@@ -73,8 +73,8 @@ func printFileImport(out io.Writer, r api.ImportFileReport, outcome importer.Out
 	if r.WithoutPassword > 0 {
 		fmt.Fprintln(out, cli.Wording(out,
 			fmt.Sprintf("People without a password in the file: %d. --invite FILE writes links for those who have none here.", r.WithoutPassword),
-			plural.Count(r.WithoutPassword, "person has", "people have")+" no usable password in the file. To create invitation links, add --invite FILE. "+
-				"People who already have a password in Keystone get no link."))
+			plural.Count(r.WithoutPassword, "person has", "people have")+" no usable password in the file. "+
+				"With --invite FILE, each gets an invitation link, unless they already have a password in Keystone."))
 	}
 	switch {
 	case r.EarlierImport != "":
