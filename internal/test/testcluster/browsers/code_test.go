@@ -3,15 +3,12 @@ package browsers_test
 import (
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
@@ -57,19 +54,10 @@ func TestCodeAmongMany(t *testing.T) {
 // TestSomebodyNew: a node that is a little behind knows a person who has registered on another one.
 func TestSomebodyNew(t *testing.T) {
 	testcluster.InParallel(t)
-	var behind atomic.Pointer[string] // the name of a node …
-	var until atomic.Int64            // … that applies nothing until then, in Unix nanoseconds
-	c := testcluster.StartProvider(t, func(c *node.Config) {
-		c.Committed = func() {
-			if name := behind.Load(); name != nil && *name == c.Name {
-				time.Sleep(time.Until(time.Unix(0, until.Load())))
-			}
-		}
-	})
+	c, holdBack := startLaggingProvider(t)
 	app := testcluster.NewApplication(t, c, nil)
 	leader, slow := c.Leader(), c.Followers()[0]
 	c.WaitAgreed()
-	behind.Store(&slow.Name)
 	here := oidc.ClientContext(t.Context(), &http.Client{Transport: testcluster.OnlyNode(leader)})
 	there := oidc.ClientContext(t.Context(), &http.Client{Transport: testcluster.OnlyNode(slow)})
 	for name, f := range map[string]func(code string) error{
@@ -85,7 +73,7 @@ func TestSomebodyNew(t *testing.T) {
 			return err
 		},
 	} {
-		until.Store(time.Now().Add(time.Second).UnixNano())
+		holdBack(slow)
 		if _, err := leader.Operator().CreateUser(t.Context(), api.CreateUserRequest{Username: name, Email: name + "@example.org", Password: testcluster.Password}); err != nil {
 			t.Fatal(err)
 		}
