@@ -143,8 +143,8 @@ func rewriteMapping(path string, edit func([]byte) ([]byte, error)) error {
 	if text, err = edit(text); err != nil {
 		return err
 	}
-	if err := atomicfile.Write(path, text, info.Mode().Perm()); err != nil {
-		return fmt.Errorf("the answers can't be saved: %w", err)
+	if err := atomicfile.Rewrite(path, text); err != nil {
+		return fmt.Errorf("the answers can't be saved in %s: %w", path, err)
 	}
 	return nil
 }
