@@ -19,7 +19,6 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
-	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -57,12 +56,6 @@ type devNode struct {
 	Name        string `json:"name"`
 	Port        int    `json:"http_port"`
 	ClusterPort int    `json:"cluster_port"`
-}
-
-type devAdmin struct {
-	Username string `json:"username"`
-	Password string `json:"password"`
-	Made     bool   `json:"made"` // not only decided on
 }
 
 type devClient struct {
@@ -362,32 +355,6 @@ func (d *Cluster) setUp(ctx context.Context, seed *applyfile.File, progress io.W
 		h, err := c.Health(ctx) // by now each node has to know what was made through one of them
 		return err == nil && h.AppliedIndex >= made.AppliedIndex
 	})
-}
-
-// makeAdmin makes the administrator with a password that is remembered first, so that a start that
-// was cut short can be finished.
-func (d *Cluster) makeAdmin(ctx context.Context, operator *client.Client, admin *devAdmin) error {
-	if admin.Made {
-		return nil
-	}
-	if admin.Password == "" {
-		names := append([]string{"admin"}, crew...) // the crew gets the password of the site's administrator
-		*admin = devAdmin{Username: "admin", Password: newpassword.Generate(ctx, operator, names...)}
-		if err := d.save(); err != nil {
-			return err
-		}
-	}
-	err := again(ctx, func() error {
-		_, err := operator.CreateUser(ctx, api.CreateUserRequest{
-			Username: admin.Username, Password: admin.Password, Email: "admin@example.org", IsVerified: true, Roles: []string{iam.RoleAdmin},
-		})
-		return err
-	})
-	if err != nil && client.CodeOf(err) != string(iam.Conflict) {
-		return err
-	}
-	admin.Made = true
-	return d.save()
 }
 
 // demoScopes are what the demo client may ask for.
