@@ -37,7 +37,7 @@ export function LastSignIn({ client, waiting = false }: { client: Client; waitin
 		);
 	}
 	if (!waiting) {
-		return <Note>{showsSignIns ? "No recent sign-in was found." : "No request has been recorded yet."}</Note>;
+		return <Note>{showsSignIns ? "No recent sign-in was found." : "No request has been recorded yet. It can take a minute to appear here."}</Note>;
 	}
 	return <Note>{showsSignIns ? "Waiting for the first sign-in. Try it now, and the result appears here." : "Waiting for the first request. It can take a minute to appear here."}</Note>;
 }
