@@ -321,6 +321,9 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 			return fmt.Errorf("the login failed: %w. If the password is correct, Keystone may not support the user's password hash. "+
 				"To check that, add --from with the URL of the source database", err)
 		}
+		if client.CodeOf(err) == string(iam.InvalidGrant) {
+			form.sentence += ". If the password is correct, run keystone import --dry-run to see whether the user's row was refused"
+		}
 		if err != nil {
 			return fmt.Errorf("the login to Keystone failed: %w. %s", err, form.sentence)
 		}
@@ -387,7 +390,7 @@ func ending(dryRun, finished bool, refused int) string {
 	case !finished:
 		return "The import is not complete: run the command again to go on"
 	case refused > 0:
-		return "The import has ended, but " + plural.Count(refused, "row was", "rows were") + " refused: correct the source and import again"
+		return "The import has ended, but " + plural.Count(refused, "row was", "rows were") + " refused: correct the cause and import again"
 	}
 	return "The import is complete"
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/text/plural"
@@ -57,7 +58,7 @@ func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
 	printNames(out, "Roles: ", largestFirst(o.Roles))
 	printNames(out, "Groups: ", largestFirst(o.Groups))
 	if len(o.StayedBehind) > 0 {
-		printWrapped(out, "Stayed behind: ", strings.Join(o.StayedBehind, ", ")+".")
+		printWrapped(out, cli.Wording(out, "Stayed behind: ", "Not imported: "), strings.Join(o.StayedBehind, ", ")+".")
 	}
 	changes, _ := describeAccessChanges(o)
 	printNames(out, "Would change: ", changes)

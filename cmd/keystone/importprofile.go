@@ -67,7 +67,7 @@ func openExplicit(ctx context.Context, cmd *cobra.Command, url string, mapping i
 func confirmProfile(ctx context.Context, cmd *cobra.Command, path string, profile []importer.ProfileEntry, stops bool) error {
 	out := cmd.ErrOrStderr()
 	if cli.CanAsk(cmd) && cli.IsTerminal(out) {
-		fmt.Fprint(out, "Does the mapping have every rule that you need? [y/N] ")
+		fmt.Fprint(out, "A yes writes \"confirmed: true\" into the mapping.\nDoes the mapping have every rule that you need? [y/N] ")
 		if answer, _ := readAnswer(ctx, bufio.NewReader(cmd.InOrStdin())); slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) {
 			return rewriteMapping(path, func(text []byte) ([]byte, error) { return importer.WithConfirmedProfile(text, profile) })
 		}

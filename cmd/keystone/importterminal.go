@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	wrapping "github.com/jedib0t/go-pretty/v6/text"
 	"golang.org/x/term"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/text/plural"
@@ -103,7 +105,15 @@ func printImportAtTerminal(out io.Writer, r *importer.Report, file string) {
 	if len(r.Reasons) > 0 {
 		tellWhereNotesAre(out, file)
 	}
+	if slices.ContainsFunc(r.Notes, isRefusedForItsName) {
+		printWrapped(out, "", "To resolve a conflict, change the name on one side, as with keystone user update NAME --username NEW. "+
+			"Or add --on-conflict rename to import, import sync and import verify, which gives the imported name a suffix.")
+	}
 	summary(out, r)
+}
+
+func isRefusedForItsName(n api.ImportNote) bool {
+	return n.Outcome == api.ImportRefused && n.Rule == api.RuleTaken
 }
 
 func exampleRow(n importer.Reason) string {

@@ -22,3 +22,18 @@ func TestImportPlanFitsTheTerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestImportAdvisesOnANameInUse(t *testing.T) {
+	t.Setenv(databaseVariable, oldDatabase(t))
+	c := testcluster.Start(t, 1)
+	const advice = "To resolve a conflict"
+
+	if shown := atTerminal(t, "import", "--dry-run", "--data", c.Nodes[0].Dir); strings.Contains(shown, advice) {
+		t.Errorf("there is no conflict, but the dry run says:\n%s", shown)
+	}
+
+	c.CreateUser("ada")
+	if shown := atTerminal(t, "import", "--dry-run", "--data", c.Nodes[0].Dir); !strings.Contains(shown, advice) {
+		t.Errorf("the advice is missing:\n%s", shown)
+	}
+}

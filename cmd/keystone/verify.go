@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -123,7 +125,7 @@ func printDifferences(cmd *cobra.Command, v *importer.Verification) error {
 		printOutcome(out, v.Outcome, false)
 		notCompared := v.NotCompared
 		if len(v.Outcome.StayedBehind) > 0 {
-			notCompared = append([]string{"all that stayed behind"}, notCompared...)
+			notCompared = append([]string{cli.Wording(out, "all that stayed behind", "the columns and tables that are not imported")}, notCompared...)
 		}
 		printNames(out, "Not compared: ", notCompared)
 		if v.MissingUsers > 0 {
@@ -159,6 +161,7 @@ func printDifferences(cmd *cobra.Command, v *importer.Verification) error {
 	var err error
 	if cli.IsTerminal(out) && !asJSON {
 		printCountsAboveZero(out, header, rows)
+		adviseOnMissingRows(out, v)
 	} else {
 		err = cli.Present(cmd, v, header, rows)
 	}
@@ -168,13 +171,28 @@ func printDifferences(cmd *cobra.Command, v *importer.Verification) error {
 	return err
 }
 
+func adviseOnMissingRows(out io.Writer, v *importer.Verification) {
+	if slices.ContainsFunc(v.Kinds, func(k importer.VerifiedKind) bool { return k.OnlyAtSource > 0 }) {
+		printWrapped(out, "", "A row that is only at the source is new, or was refused. "+
+			"To see the names and the reasons, run keystone import --dry-run, with your --mapping if you have one.")
+	}
+}
+
+// plainHeadings replace the table's short headings at a terminal.
+var plainHeadings = map[any]any{
+	"own":         "created in Keystone",
+	"moved on":    "newer in Keystone",
+	"hashed anew": "password rehashed at a sign-in",
+	"must reset":  "password must be reset",
+}
+
 // printCountsAboveZero prints one line for each kind of row.
 func printCountsAboveZero(out io.Writer, header table.Row, rows []table.Row) {
 	for _, row := range rows {
 		var counts []string
 		for i := 1; i < len(row); i++ {
 			if row[i] != int64(0) {
-				counts = append(counts, fmt.Sprintf("%s (%d)", header[i], row[i]))
+				counts = append(counts, fmt.Sprintf("%s (%d)", cmp.Or(plainHeadings[header[i]], header[i]), row[i]))
 			}
 		}
 		printNames(out, fmt.Sprintf("%ss: ", row[0]), counts)
