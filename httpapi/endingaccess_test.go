@@ -81,14 +81,26 @@ func inOneDay() string { return time.Now().Add(24 * time.Hour).Format(time.RFC33
 
 func TestEndingAccessUsesUpNoLimit(t *testing.T) {
 	s := newStack(t, withinOneMinute)
+
+	// Sent all at once, so many changes of one user would run out of state.MaxTries.
+	exhaustInTurn := func(c call) {
+		t.Helper()
+		for i := range 100 {
+			if a := s.do(s.public, c); a.status != 200 {
+				t.Fatalf("request %d to %s: %d %s", i+1, c.path, a.status, a.body)
+			}
+		}
+		s.run([]scenario{{"one more to " + c.path, c, 429, nil, nil}})
+	}
+
 	disable := s.asRoot(patch("/admin/users/bob", `{"is_active":false}`))
 	get[api.User](s, disable)
-	s.exhaust(100, 200, disable)
+	exhaustInTurn(disable)
 
 	s.asOperator(post("/admin/users/alice/setup-link", `{}`))
 	withdraw := s.asRoot(remove("/admin/users/alice/setup-link"))
 	get[api.Message](s, withdraw)
-	s.exhaust(100, 200, withdraw)
+	exhaustInTurn(withdraw)
 }
 
 func TestLimitsSpareTheEndOfOneOwnSession(t *testing.T) {
