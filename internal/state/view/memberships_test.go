@@ -101,7 +101,7 @@ func TestMembershipWithAnEndCostsNoAllocation(t *testing.T) {
 	f := build(t)
 	allocations := func(raw []byte) float64 {
 		answer := make([]byte, 0, 4096)
-		return testing.AllocsPerRun(100, func() { f.view.Introspect(answer, raw, f.Now()) })
+		return f.allocationsPerRun(t, 100, func() { f.view.Introspect(answer, raw, f.Now()) })
 	}
 	without := allocations([]byte(f.issue(t, func(*token.Claims) {})))
 	f.Must(t, &fsm.ChangeMembers{Group: f.newGroup(t, iam.Group{}), Add: []iam.ID{f.person.ID}, Until: f.Now().Add(time.Minute)})

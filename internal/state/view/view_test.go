@@ -213,12 +213,21 @@ func TestOtherSecretIsRefused(t *testing.T) {
 	}
 }
 
+// allocationsPerRun flushes the store first, because testing.AllocsPerRun would also count a flush in the background.
+func (f *fixture) allocationsPerRun(t *testing.T, runs int, run func()) float64 {
+	t.Helper()
+	if err := f.Store.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	return testing.AllocsPerRun(runs, run)
+}
+
 func TestIntrospectHitAllocatesNothing(t *testing.T) {
 	f := build(t)
 	raw := []byte(f.issue(t, func(c *token.Claims) { c.ClientID = "shop" }))
 	dst := f.view.Introspect(make([]byte, 0, 4096), raw, f.Now())
 	now := f.Now()
-	if n := testing.AllocsPerRun(1000, func() { dst = f.view.Introspect(dst[:0], raw, now) }); n != 0 {
+	if n := f.allocationsPerRun(t, 1000, func() { dst = f.view.Introspect(dst[:0], raw, now) }); n != 0 {
 		t.Errorf("%v allocations on a hit", n)
 	}
 }
