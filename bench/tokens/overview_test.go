@@ -54,7 +54,8 @@ func BenchmarkOverview(b *testing.B) {
 	fmt.Fprintln(table, overviewLine(b, "service token", serviceTokens.Rate, bare))
 	fmt.Fprint(os.Stdout, benchreport.Sprintf("\n%d people on three nodes with TLS, which share %d processors with the load generator:\n\n", overviewPeople, runtime.GOMAXPROCS(0)))
 	benchcluster.Check(b, table.Flush())
-	fmt.Fprintf(os.Stdout, "\nMeasured in %.0f seconds, without a refusal or a wrong answer.\n\n", time.Since(began).Seconds())
+	fmt.Fprintln(os.Stdout, "\nA check is an introspection. The first one for a person reads the database, and warm ones come from the node's cache.")
+	fmt.Fprintf(os.Stdout, "Measured in %.0f seconds, without a refusal or a wrong answer.\n\n", time.Since(began).Seconds())
 	b.ReportMetric(0, "ns/op")
 }
 
