@@ -129,7 +129,7 @@ func formAtSource(ctx context.Context, url string, mapping importer.Mapping, use
 		return hashForm{}, err
 	}
 	if !found {
-		return hashForm{"the source has no such user", "The source database has no user with this name"}, nil
+		return hashForm{"the source has no such user", "The source database has no user with this name, or marks the user as deleted"}, nil
 	}
 	form, err := secret.Recognize(hash)
 	if err != nil {

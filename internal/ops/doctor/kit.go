@@ -31,7 +31,7 @@ var kitTexts = []text{
 	},
 	{
 		kitMissing, warning, "No recovery kit is known to have left the machines. If all machines are lost, the backups alone can't restore the cluster.",
-		"Create a kit on a stick, and keep it away from the machines. If you will move the file yourself, add --leaves-machine.", createKit, pageKit,
+		"Create a kit on a stick, and keep it away from the machines. If you will move the file yourself, add --leaves-machine to keystone recovery-kit create.", createKit, pageKit,
 	},
 	{kitOutdated, warning, "The recovery kit is outdated, because %s.", "Create a new kit. Keep the old one as long as you keep older backups.", createKit, pageKit},
 	{
