@@ -322,7 +322,7 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 				"To check that, add --from with the URL of the source database", err)
 		}
 		if client.CodeOf(err) == string(iam.InvalidGrant) {
-			form.sentence += ". If the password is correct, run keystone import --dry-run to see whether the user's row was refused"
+			form.sentence += ". If the password is correct, repeat your import with --dry-run to see whether the user's row was refused"
 		}
 		if err != nil {
 			return fmt.Errorf("the login to Keystone failed: %w. %s", err, form.sentence)

@@ -135,6 +135,9 @@ func formAtSource(ctx context.Context, url string, mapping importer.Mapping, use
 	if err != nil {
 		form = "it"
 		sentence := "Keystone can't use this user's password hash from the source database, because " + err.Error()
+		if hash == "" {
+			sentence = "This user has no password in the source database"
+		}
 		if beginning := secret.Beginning(hash); beginning != "" {
 			form = "a hash that begins with " + beginning
 			sentence += ". The hash begins with " + beginning
