@@ -2,8 +2,9 @@ package bench
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 // slowServer is a load whose requests last until serve returns.
@@ -16,7 +17,7 @@ func slowServer(serve func(worker int)) *load {
 }
 
 func TestRatesAreCountedWithinTheRound(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		l := slowServer(func(worker int) { time.Sleep([]time.Duration{100 * time.Millisecond, 9 * time.Second}[worker]) })
 		r := newPhase(t.Context(), []node{{}}, Plan{Connections: 2}, l).run(t.Context(), 2*time.Second, func(Second) {})
 		if o := r.Operations[0]; r.Seconds != 2 || len(r.Series) != 2 || o.PerSecond != 10 || o.Late != 1 || o.Latency.Max < 9e6 {
@@ -27,7 +28,7 @@ func TestRatesAreCountedWithinTheRound(t *testing.T) {
 
 func TestRampStopsAtABusyServer(t *testing.T) {
 	for fit, want := range map[bool]int{true: 4, false: 10} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			processor := make(chan struct{}, 1)
 			l := slowServer(func(int) { processor <- struct{}{}; time.Sleep(300 * time.Millisecond); <-processor })
 			r := &Report{Plan: Plan{Connections: 10, Duration: time.Second, Rounds: 1, RampUp: true, FitConnections: fit}}

@@ -3,12 +3,13 @@ package cluster
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestProbationOfASlowDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		var s diskSpeed
 		for i, row := range []struct{ pause, write, probation time.Duration }{ // in seconds
 			{0, 2, 0}, {0, 0, 0}, {0, 2, 0}, {0, 1, 5}, {0, 6, 10}, {0, 6, 20}, {0, 6, 40}, {0, 6, 60}, {180, 6, 5},
@@ -30,7 +31,7 @@ func TestProbationOfASlowDisk(t *testing.T) {
 
 func TestPausedProcessIsNoSlowDisk(t *testing.T) {
 	for _, paused := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			var s diskSpeed
 			running, pause := context.WithCancel(t.Context())
 			defer pause()

@@ -2,14 +2,14 @@ package importer
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestOneSlowPollDelaysNothing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		var p pacer
 		for i, poll := range []struct{ took, counts time.Duration }{
 			{time.Hour, 0}, {time.Second, time.Second}, {time.Minute, time.Second}, {time.Minute, time.Minute},

@@ -4,10 +4,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestBusyStoreFlushesLessOften(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		s, index := open(t), uint64(0)
 		change := func() {
 			index++
@@ -35,7 +37,7 @@ func TestBusyStoreFlushesLessOften(t *testing.T) {
 }
 
 func TestReplicatedStoreFlushesEveryFiveSeconds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		s := open(t)
 		s.SetReplicated(true)
 		for range 62 {

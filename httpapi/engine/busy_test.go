@@ -12,10 +12,11 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/run/wait"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestRefreshQueueOverflows(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		s := &Server{Config: Config{Registry: prometheus.NewRegistry()}, refreshes: newRefreshQueue(), life: t.Context()}
 		s.metrics = newMetrics(s.Config)
 		request := func(grant string) (*Exchange, func(), error) {

@@ -6,12 +6,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestLimiterKeepsCallersApart(t *testing.T) {
@@ -93,7 +93,7 @@ func TestLimiterNeverAdmitsMore(t *testing.T) {
 		memory := rapid.IntRange(1, 4).Draw(r, "memory")
 		requests := rapid.SliceOfN(rapid.Custom(drawRequest), 1, 100).Draw(r, "requests")
 		admitted := map[string][]iam.Time{}
-		synctest.Test(t, func(*testing.T) { // rapid itself cannot run in a bubble
+		virtualtime.Test(t, func(*testing.T) { // rapid itself cannot run in a bubble
 			l := NewLimiter(memory)
 			defer l.Close()
 			for _, q := range requests {
@@ -126,7 +126,7 @@ func drawRequest(r *rapid.T) request {
 // TestWindowsAreReleased: a caller who left costs nothing once their window is empty, and a refusal
 // does not keep a window alive.
 func TestWindowsAreReleased(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		l := NewLimiter(10)
 		defer l.Close()
 		limit := Limit{Name: "test", Count: 1, Per: time.Minute}

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"net"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/run/wait"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestQueueOfADirectory(t *testing.T) {
@@ -17,7 +17,7 @@ func TestQueueOfADirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	closed.Close()
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		s := &Service{Now: func() iam.Time { return iam.TimeOf(time.Now()) }}
 		p := iam.Provider{ID: iam.NewID(), Kind: iam.ProviderLDAP, Issuer: "ldaps://ldap.invalid", Directory: new(iam.Directory)}
 		for range ldapConnections {

@@ -7,7 +7,6 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -19,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
 	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/test/testlogin"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -79,7 +79,7 @@ func TestGuessesCountWhileADirectoryFails(t *testing.T) {
 
 func TestSecondFactorKeepsItsTurnInACrowd(t *testing.T) {
 	_, people := testlogin.New(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		people.Throttle = &login.Throttle{Limits: ratelimit.Defaults}
 		office := netip.MustParseAddr("192.0.2.1")
 		newCaller := func() context.Context { return wait.WithCaller(t.Context(), new(wait.Caller)) }

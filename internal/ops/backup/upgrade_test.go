@@ -4,18 +4,18 @@ import (
 	"log/slog"
 	"os"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 // After a skipped release, a change can switch to the version between just before the leader switches to the latest one.
 // A backup from that moment would no longer hold the state from before the upgrade.
 func TestSwitchInTwoStepsSavesOneBackup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		folder := t.TempDir()
 		saver := backup.NewUpgradeSaver(newSource(t, secret.NewClusterSecret()), folder, slog.New(slog.DiscardHandler))
 		go saver.Run(t.Context())

@@ -4,16 +4,16 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 // withReplicas runs a test among nine nodes, of which so many vote. With 0, all count, as in earlier releases.
 func withReplicas(t *testing.T, voters int, test func(t *testing.T, w *world)) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		w := newWorld(t, 2, 9)
 		defer w.end()
 		w.delay = 0

@@ -7,16 +7,16 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 // inWorld runs a test in one world of three nodes.
 func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, 3)
 		defer w.end()
 		test(t, w)
@@ -172,7 +172,7 @@ func TestStrangeAnswers(t *testing.T) {
 		"minus rule":    func(b Batch) (Replies, error) { return repeat(b, Reply{Rule: -1, At: make([]iam.Time, 1)}) },
 		"without times": func(b Batch) (Replies, error) { return repeat(b, Reply{Allowed: true}) },
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			n := New(Config{
 				Windows: ratelimit.NewLimiter(10), Now: iam.Now, Self: "a", Members: func() []string { return []string{"a", "b", "c"} },
 				Ask: func(_ context.Context, _ string, b Batch) (Replies, error) { return answer(b) },
@@ -202,7 +202,7 @@ func repeat(b Batch, r Reply) (Replies, error) {
 
 // TestBounds: another node cannot make this one remember without end, nor fail.
 func TestBounds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		n := New(Config{Windows: ratelimit.NewLimiter(10), Now: iam.Now, Self: "a"})
 		defer n.Windows.Close()
 		defer n.Close()

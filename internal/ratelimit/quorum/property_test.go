@@ -5,11 +5,11 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 // inWorlds runs a property in many worlds of three and of five nodes, each with its own seed.
@@ -21,7 +21,7 @@ func inWorlds(t *testing.T, property func(w *world, n int)) {
 	}
 	for seed := range worlds {
 		n := 3 + 2*int(seed%3/2)
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			w := newWorld(t, seed, n)
 			defer w.end()
 			property(w, n)

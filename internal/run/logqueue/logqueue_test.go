@@ -5,12 +5,13 @@ import (
 	"io"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestBlockedReaderLosesOnlyWhatDoesNotFit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		const lineSize, tooMany = 1024, 7
 		reader, writer := io.Pipe()
 		q := &Queue{To: writer}

@@ -3,15 +3,15 @@ package wait_test
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/run/wait"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestExtendMovesTheDeadlineAndKeepsCancellation(t *testing.T) {
 	for canceledAfter, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: 12 * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			start := time.Now()
 			request, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer time.AfterFunc(canceledAfter, cancel).Stop()

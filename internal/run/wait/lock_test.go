@@ -3,15 +3,15 @@ package wait_test
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/run/wait"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestWaitForLockEndsWithTheRequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		var l wait.Lock
 		start := time.Now()
 		if err := l.Acquire(t.Context()); err != nil {

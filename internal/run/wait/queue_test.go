@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 // leavingConn is closed from a moment on. Virtual time does not work with real sockets.
@@ -69,7 +69,7 @@ func forEachNode(t *testing.T, test func(*testing.T, signIns)) {
 	} {
 		for from, before := range map[string][]*Queue{"many addresses": nil, "one address": {{Places: 16, MaxWaiting: 512}}} {
 			s.queues = append(before, &Queue{Places: 2, MaxWaiting: 64})
-			t.Run(name+", "+from, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { test(t, s) }) })
+			t.Run(name+", "+from, func(t *testing.T) { virtualtime.Test(t, func(t *testing.T) { test(t, s) }) })
 		}
 	}
 }
@@ -126,7 +126,7 @@ func TestWhoKeepsWaiting(t *testing.T) {
 		"administrator":       {blocked: 4 * time.Second, served: true},
 		"nobody forever":      {blocked: time.Minute},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			q, ctx := &Queue{Places: 1, MaxWaiting: 1}, t.Context()
 			if c.patience > 0 {
 				ctx = callerWith(c.patience)
@@ -178,7 +178,7 @@ func TestCallerIsGoneBehindUnreadData(t *testing.T) {
 
 // The crowd keeps the queue full. Its callers give up, so the queue serves the newest first.
 func TestWorkWithoutCallerGetsThroughACrowd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		q := &Queue{Places: 1, MaxWaiting: 4}
 		crowd := signIns{hash: 400 * time.Millisecond, patience: time.Second, queues: []*Queue{q}}
 		var all sync.WaitGroup
@@ -205,7 +205,7 @@ func TestWorkWithoutCallerGetsThroughACrowd(t *testing.T) {
 }
 
 func TestFixedWaitIgnoresEarlierQueues(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		ctx := callerWith(time.Hour)
 		for i, q := range []*Queue{{Places: 1, MaxWaiting: 1}, {Places: 1, MaxWaiting: 1, FixedWait: MaxWait}} {
 			unblock, _ := q.Enter(t.Context())
@@ -218,7 +218,7 @@ func TestFixedWaitIgnoresEarlierQueues(t *testing.T) {
 }
 
 func TestOneHangUpStarvesNobody(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		s := signIns{hash: 300 * time.Millisecond, patience: time.Minute, queues: []*Queue{{Places: 2, MaxWaiting: 64}}}
 		var all sync.WaitGroup
 		for i := range 4 {

@@ -121,6 +121,21 @@ func TestOnlyNeedSkipsSlowTests(t *testing.T) {
 	}
 }
 
+func TestOnlyVirtualTimeStartsBubbles(t *testing.T) {
+	for _, f := range sources(t) {
+		if within(f.name, []string{"internal/test/virtualtime"}) {
+			continue
+		}
+
+		ast.Inspect(f.tree, func(n ast.Node) bool {
+			if name, ok := n.(*ast.SelectorExpr); ok && types.ExprString(name) == "synctest.Test" {
+				t.Errorf("%s:%d: use virtualtime.Test, because synctest.Test can crash the race detector", f.name, f.line(n.Pos()))
+			}
+			return true
+		})
+	}
+}
+
 func TestNothingIsLeftUnfinished(t *testing.T) {
 	for _, f := range sources(t) {
 		for _, group := range f.tree.Comments {

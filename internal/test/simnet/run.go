@@ -5,10 +5,11 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/valyala/fasthttp"
+
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 // frozenAfter is how much real time a test may need.
@@ -38,7 +39,7 @@ func Run(t *testing.T, test func(*testing.T, *Network)) {
 			_ = recover()
 		}
 	}()
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(firstDay))
 		t.Cleanup(func() {
 			time.Sleep(5 * time.Minute) // the libraries' background tasks notice late that they are no longer needed
