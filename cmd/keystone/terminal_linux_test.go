@@ -42,7 +42,11 @@ func atTerminal(t *testing.T, args ...string) string {
 	}()
 	runWith(t, terminal, args)
 	terminal.Close()
-	return strings.ReplaceAll(string(<-shown), "\r\n", "\n")
+	text := <-shown
+
+	// If the last write and the close both happen during one read, Linux can report the end before that text.
+	rest, _ := io.ReadAll(screen)
+	return strings.ReplaceAll(string(text)+string(rest), "\r\n", "\n")
 }
 
 func runWith(t *testing.T, output io.Writer, args []string) {
