@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ops/authority"
@@ -28,16 +29,11 @@ func (n *Node) newAuthority(keys vault.Keys, settings func() iam.Settings) *auth
 	}
 	if n.config.TLS.Auto {
 		s.HTTPS = n.HTTP()
-		s.FirstDomain = n.config.TLS.Domain
 	}
-	if n.config.SharedAddress != nil {
-		s.SharedAddress = func() string {
-			if shared := n.config.SharedAddress(); shared != nil {
-				return shared.Address
-			}
-			return ""
-		}
-	}
+
+	s.RootNames = n.rootNamesOfCluster
+	cluster.Offer(n.cluster, rootNamesPath, n.rootNamesHere)
+
 	var saving sync.Mutex
 	s.HTTPSRootOpened = func(root authority.Trust) {
 		saving.Lock()

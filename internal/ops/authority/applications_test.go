@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"context"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -68,8 +69,9 @@ func (c *ship) verifyChain(text string, root *x509.Certificate, name string, usa
 func TestAppCertificates(t *testing.T) {
 	c := newShip(t)
 	s := c.node("a.ship.example")
-	s.FirstDomain = "ship.example"
-	s.SharedAddress = func() string { return "10.0.0.10" }
+	s.RootNames = func(context.Context) RootNames {
+		return RootNames{FirstDomain: "ship.example", SharedAddress: "10.0.0.10"}
+	}
 	root := rootOf(t, s)
 	if err := verify(httpsLeaf(t, s, "10.0.0.10"), root, "10.0.0.10", c.now); err != nil {
 		t.Errorf("the shared address: %v", err)
@@ -250,7 +252,7 @@ func TestWideningDisturbsNoDevice(t *testing.T) {
 	released := *a.certificate // as 0.5.0 made it
 	released.PermittedDNSDomainsCritical = true
 	must(0, s.save(t.Context(), byOperator, a.row, a.key, &released, a.row.ID))
-	s.FirstDomain = "ignored.example"
+	s.RootNames = func(context.Context) RootNames { return RootNames{FirstDomain: "ignored.example"} }
 	roots := []*x509.Certificate{rootOf(t, c.node("b.ship.example"))}
 	if !rootOf(t, s).Equal(roots[0]) || (Trust{Root: roots[0]}).FileName() != "keystone-ca.crt" {
 		t.Fatal("an upgrade changed the root")

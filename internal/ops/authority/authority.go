@@ -50,10 +50,8 @@ type Service struct {
 	Members func() []string
 	// HTTPS is host:port of the API if it uses automatic HTTPS, and otherwise empty.
 	HTTPS string
-	// FirstDomain is the domain for applications if this node creates the cluster's first HTTPS authority. It may be empty.
-	FirstDomain string
-	// SharedAddress returns the IP address that moves between the nodes, or "". It may be nil.
-	SharedAddress func() string
+	// RootNames is called when this node creates an HTTPS authority. It may be nil.
+	RootNames func(context.Context) RootNames
 	// HTTPSRootOpened is told each new certificate of the HTTPS authority. It may be nil.
 	HTTPSRootOpened func(Trust)
 
@@ -62,6 +60,15 @@ type Service struct {
 	node     issued                    // for LDAP and RadSec
 	eap      issued
 	ownChain atomic.Pointer[tls.Certificate] // see ownWiFiChain
+}
+
+// RootNames are the names that an HTTPS root gets only when it is created. Both may be empty.
+type RootNames struct {
+	// FirstDomain is the domain for applications. It counts only for the cluster's first root.
+	FirstDomain string
+	// SharedAddress is the IP address that moves between the nodes. If it were added later, clients that send no name
+	// would get a certificate that their root forbids.
+	SharedAddress string
 }
 
 // kind tells a cluster's two authorities apart.
@@ -220,9 +227,15 @@ func (s *Service) create(ctx context.Context, o fsm.Origin, k kind, was iam.ID) 
 	if err != nil {
 		return err
 	}
+
+	var names RootNames
+	if k == forHTTPS && s.RootNames != nil {
+		names = s.RootNames(ctx)
+	}
+
 	domains, needs := old.Domains, storedSince[k]
-	if k == forHTTPS && was.IsZero() && s.FirstDomain != "" {
-		domains, needs = []string{s.FirstDomain}, domainsSince
+	if was.IsZero() && names.FirstDomain != "" {
+		domains, needs = []string{names.FirstDomain}, domainsSince
 	}
 	if meta, err := s.Keys.State.Store.Meta(); err == nil && meta.Needs < needs { // or every handshake would generate keys that can't be stored
 		return errTooEarly
@@ -245,10 +258,7 @@ func (s *Service) create(ctx context.Context, o fsm.Origin, k kind, was iam.ID) 
 	}
 	template := s.rootTemplate(newSubject())
 	if k == forHTTPS {
-		hosts := s.clusterHosts()
-		if s.SharedAddress != nil { // never added later: clients that send no name would get a certificate that their root forbids
-			hosts = append(hosts, certifiable([]string{s.SharedAddress()})...)
-		}
+		hosts := append(s.clusterHosts(), certifiable([]string{names.SharedAddress})...)
 		if err := permit(template, slices.Concat(hosts, domains)); err != nil {
 			return err
 		}

@@ -4,8 +4,10 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -14,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/crypto/certfile"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/authority"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
@@ -116,6 +119,41 @@ func TestAutomaticHTTPS(t *testing.T) {
 	if doctorFinds(t, same.Nodes[0], orphaned) || !doctorFinds(t, other.Nodes[0], orphaned) {
 		t.Error("the doctor is wrong about the application's certificate")
 	}
+}
+
+// A machine that joins may generate the root's keys sooner than the machine on which init got --domain and --shared-address.
+func TestRootHasTheNamesThatAnotherNodeWasGiven(t *testing.T) {
+	testcluster.InParallel(t)
+	const domain, sharedAddress = "ship.example", "127.0.0.10"
+	c := testcluster.Prepare(t, 2, func(c *node.Config) {
+		c.TLS.Auto = true
+		c.Settings.URL = "https://auth.port.example"
+	})
+	c.Nodes[0].Configure(func(c *node.Config) {
+		c.TLS.Domain = domain
+		c.SharedAddress = func() *api.SharedAddress { return &api.SharedAddress{Address: sharedAddress} }
+		c.RSAKeys = func(int) (*rsa.PrivateKey, error) { return nil, errors.New("the other node is to be first") }
+	})
+	c.Start()
+
+	creator := c.Nodes[1]
+	checkRoot := func(which string) {
+		t.Helper()
+		chain, err := certfile.Parse([]byte(creator.AuthorityPEM()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		names := authority.Trust{Root: chain[0]}.Permitted()
+		if !slices.Contains(names, domain) || !slices.Contains(names, sharedAddress) {
+			t.Errorf("the %s root covers only %v", which, names)
+		}
+	}
+	checkRoot("first")
+
+	if _, err := creator.Operator().ReplaceAuthority(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	checkRoot("second")
 }
 
 func issueAppCertificate(t *testing.T, n *testcluster.Node, names ...string) api.AppCertificateRenewal {
