@@ -23,6 +23,12 @@ import (
 const (
 	visitor      = 4 // the host that signs in, and asks for the time
 	rackPassword = "Correct-Horse-7-Battery"
+
+	// The timings are three times the defaults, because other tests keep the processors busy. With a longer election
+	// timeout, pages fail: an election with a split vote takes up to five timeouts, and a page survives only eight
+	// seconds without a leader. That is what remains of the lease, and a wait of three seconds at each of two nodes.
+	rackElectionTimeout = "1500ms"
+	rackLease           = "3s"
 )
 
 // rack is three machines in a private network, each with a node, keepalived and chronyd.
@@ -67,8 +73,8 @@ func installRack(t *testing.T) *rack {
 func (m *rackMachine) command(program string, args ...string) *exec.Cmd {
 	cmd := m.network.Command(m.number, program, args...)
 	cmd.Dir = m.dir
-	cmd.Env = append(os.Environ(), "KEYSTONE_HASH_NICENESS=0",
-		"KEYSTONE_NO_RATE_LIMIT=true", "KEYSTONE_ELECTION_TIMEOUT=4s", "KEYSTONE_LEASE=3s", "GORACE=atexit_sleep_ms=0")
+	cmd.Env = append(os.Environ(), "KEYSTONE_HASH_NICENESS=0", "KEYSTONE_NO_RATE_LIMIT=true", "GORACE=atexit_sleep_ms=0",
+		"KEYSTONE_ELECTION_TIMEOUT="+rackElectionTimeout, "KEYSTONE_LEASE="+rackLease)
 	return cmd
 }
 
@@ -111,9 +117,18 @@ func (m *rackMachine) startChrony(wrongBy time.Duration) {
 }
 
 func (m *rackMachine) startServices() {
-	m.node = testprocess.Start(m.t, m.command("serve-by-chrony", "--config", m.dir+"/keystone.yaml"))
-	m.keepalived = testprocess.Start(m.t, m.command(need.Program(m.t, "keepalived"), "--dont-fork", "--vrrp", "--log-console", "--no-syslog",
+	m.node = m.startWithPriority(m.command("serve-by-chrony", "--config", m.dir+"/keystone.yaml"))
+	m.keepalived = m.startWithPriority(m.command(need.Program(m.t, "keepalived"), "--dont-fork", "--vrrp", "--log-console", "--no-syslog",
 		"--use-file", m.dir+"/keepalived.conf", "--pid", m.dir+"/main.pid", "--vrrp_pid", m.dir+"/vrrp.pid"))
+}
+
+// startWithPriority keeps other tests from stalling a service, because real machines have processors of their own.
+// After a slow handshake, nginx gives up on a node, and a node lengthens its election timeout.
+// If the priority is not allowed, nice only warns.
+func (r *rack) startWithPriority(service *exec.Cmd) *testprocess.Process {
+	service.Args = append([]string{"nice", "-n", "-10", service.Path}, service.Args[1:]...)
+	service.Path = need.Program(r.t, "nice")
+	return testprocess.Start(r.t, service)
 }
 
 func (m *rackMachine) stopServices() {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
-	"github.com/keystone-auth/keystone/internal/test/testprocess"
 )
 
 const wikiHost = "wiki.ship.example"
@@ -61,7 +60,7 @@ func startWiki(r *rack) {
 	if err = errors.Join(err, os.WriteFile(dir+"/nginx.conf", fmt.Appendf(nil, nginxFrame, generated), 0o600)); err != nil {
 		r.t.Fatal(err)
 	}
-	testprocess.Start(r.t, r.network.Command(visitor, need.Program(r.t, "nginx"), "-e", "stderr", "-p", dir, "-c", "nginx.conf"))
+	r.startWithPriority(r.network.Command(visitor, need.Program(r.t, "nginx"), "-e", "stderr", "-p", dir, "-c", "nginx.conf"))
 }
 
 func (r *rack) signInToWiki() *testbrowser.Browser {
