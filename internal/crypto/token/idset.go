@@ -1,6 +1,7 @@
 package token
 
 import (
+	"crypto/rand"
 	"encoding/binary"
 	"sync"
 )
@@ -24,7 +25,6 @@ type idShard struct {
 	sets  [][idWays][16]byte
 	count int
 	max   int // sets
-	turn  uint8
 }
 
 // NewIDSet makes a set that takes up to so many bytes, and next to none while it is empty.
@@ -90,8 +90,11 @@ func (s *idShard) put(id [16]byte) {
 			return
 		}
 	}
-	s.turn++
-	set[s.turn%idWays] = id
+
+	// A random value goes. If the oldest went, values that are used in turn would each be gone just before their next use.
+	var place [1]byte
+	_, _ = rand.Read(place[:]) // never fails
+	set[place[0]%idWays] = id
 }
 
 func (s *idShard) grow() {
