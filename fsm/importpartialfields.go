@@ -26,8 +26,11 @@ func (b *importing) followPartialFields(u *iam.User, stored, source iam.Profile,
 			u.Field(name) != source.Field(name)
 
 		switch {
-		case earlier.isUnchanged(name, source), earlier.neverHadShell(name, source):
+		case earlier.isUnchanged(name, source):
 			kept = append(kept, name)
+		case u.Field(name) != stored.Field(name) && mayHaveOwnShell(name, stored, source, *rec):
+			kept = append(kept, name)
+			b.note(name, "was kept, because it may have been set in Keystone. To remove it, set an empty value for the user's attribute "+iam.ShellAttribute)
 		case earlier.knowsField(name), wasIgnored && stored.Field(name) == "":
 			taken = append(taken, name)
 		case wasIgnored:
@@ -49,10 +52,19 @@ func (b *importing) followPartialFields(u *iam.User, stored, source iam.Profile,
 	rec.FieldMarks = marks
 }
 
-// neverHadShell tells whether the field is a restricted shell that the source has never had for this user. A file names
-// the field for everybody once one row has it, and that must not lift a restriction that was set here.
-func (m fieldMarks) neverHadShell(name string, source iam.Profile) bool {
-	return name == iam.AttributePrefix+iam.ShellAttribute && source.Field(name) == "" && len(m) > 0 && !m.knowsField(name)
+// mayHaveOwnShell tells whether the field is a restricted shell that the source is not known to have had for this user.
+// A file names the field for everybody once one row has it, and that must not lift a restriction that was set here.
+func mayHaveOwnShell(name string, stored, source iam.Profile, rec iam.Imported) bool {
+	if name != iam.AttributePrefix+iam.ShellAttribute || source.Field(name) != "" {
+		return false
+	}
+
+	if marks := fieldMarks(rec.FieldMarks); len(marks) > 0 {
+		return !marks.knowsField(name)
+	}
+
+	// Before command version 10, only the whole extension had a mark. If that mark still fits, nothing was edited here.
+	return markAt(rec.Marks, userExtension) != markOfText(extensionText(stored))
 }
 
 // markFieldsOfUnchangedRow records the fields that have no marks yet, such as after an import before command version 10.

@@ -26,3 +26,41 @@ func TestUnchangedRowOfAnEarlierImportGetsFieldMarks(t *testing.T) {
 		}
 	})
 }
+
+func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
+	const nologin = "/sbin/nologin"
+	restricted := map[string]string{iam.ShellAttribute: nologin}
+
+	for _, c := range []struct {
+		name     string
+		imported map[string]string // by an import that left no field marks
+		want     string
+	}{
+		{"restricted in Keystone", nil, nologin},
+		{"restricted by the file", restricted, ""},
+	} {
+		s := importInto(peopled(t))
+		row := theirs(3, "cat", "h")
+		row.User.Locale = "de"
+		row.User.Attributes = c.imported
+		s.bring(people(row))
+
+		var edited iam.User
+		s.view(func(r *store.Reader) { edited, _ = r.User(row.User.ID) })
+		edited.Attributes = restricted
+		s.do(&UpdateUser{User: edited})
+
+		row.User.Locale = "it"
+		row.User.Attributes = nil
+		batch := people(row)
+		batch.PartialFields = []string{iam.LocaleField, iam.AttributePrefix + iam.ShellAttribute}
+		s.bring(batch)
+
+		s.view(func(r *store.Reader) {
+			u, _ := r.User(row.User.ID)
+			if u.Attributes[iam.ShellAttribute] != c.want || u.Locale != "it" {
+				t.Errorf("%s: the user has the locale %q and the attributes %v", c.name, u.Locale, u.Attributes)
+			}
+		})
+	}
+}

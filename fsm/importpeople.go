@@ -43,9 +43,14 @@ func (b *importing) extendedPartsOfUser(row ImportedUser, rec iam.Imported) *col
 	p := partsOfUser(row)
 	p.grow = b.m.Version >= 2
 	if row.User.Extended() || len(rec.Marks) > userExtension*markBytes {
-		p.add(string(store.Encode(iam.Profile{}.WithExtension(row.User.Profile))))
+		p.add(extensionText(row.User.Profile))
 	}
 	return p
+}
+
+// extensionText is what the mark of the part userExtension is made from.
+func extensionText(profile iam.Profile) string {
+	return string(store.Encode(iam.Profile{}.WithExtension(profile)))
 }
 
 // user imports a user. If a name is taken and last is false, it waits for a retry; see importWithRetry.
