@@ -1,6 +1,7 @@
 package importer_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
-func (a *application) importCSV(text string) {
+func (a *application) importText(text string) {
 	a.Helper()
 
 	file, err := importfile.Open(a.Context(), strings.NewReader(text), int64(len(text)), importfile.Options{Name: "people"})
@@ -26,7 +27,7 @@ func TestFieldStaysUntilItChangesInTheFile(t *testing.T) {
 	const header = "username,first_name,last_name,phone,locale,attributes.department,attributes.loginShell,expires_at\n"
 
 	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
-	a.importCSV(header + "bob,Robert,Hill,+436601234567,de,Sales,,")
+	a.importText(header + "bob,Robert,Hill,+436601234567,de,Sales,,")
 
 	own := api.ProfileChange{
 		FirstName:     new("Bob"),
@@ -52,7 +53,7 @@ func TestFieldStaysUntilItChangesInTheFile(t *testing.T) {
 		{"Robert,Dale,+436601234567,it,Tax,,", "Bob Dale", "+436607654321 it map[department:Tax " + kept, true},
 		{"Rob,Dale,+436601111111,it,Tax,,", "Rob Dale", "+436601111111 it map[department:Tax " + kept, false},
 	} {
-		a.importCSV(header + "bob," + step.row)
+		a.importText(header + "bob," + step.row)
 		a.expectProfile("bob", step.profile)
 
 		bob := a.user("bob")
@@ -94,7 +95,7 @@ func TestFilesWithChangingColumns(t *testing.T) {
 	} {
 		bring := func(file string) {
 			columns, values, _ := strings.Cut(file, ":")
-			a.importCSV("username," + columns + "\n" + c.username + "," + values)
+			a.importText("username," + columns + "\n" + c.username + "," + values)
 		}
 
 		bring(c.first)
@@ -104,5 +105,21 @@ func TestFilesWithChangingColumns(t *testing.T) {
 		}
 
 		a.expectProfile(c.username, c.want)
+	}
+}
+
+func TestNullInAJSONFile(t *testing.T) {
+	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a.importText(`[{"username": "bob", "locale": "de", "attributes.tier": "gold", "roles": ["ops"]}]`)
+	a.importText(`[{"username": "bob", "locale": null, "attributes.tier": null, "roles": null}]`)
+	a.expectProfile("bob", "de map[]")
+
+	if roles := a.user("bob").Roles; !slices.Contains(roles, "ops") {
+		t.Errorf("after null, the roles are %q", roles)
+	}
+
+	a.importText(`[{"username": "bob", "roles": ""}]`)
+	if roles := a.user("bob").Roles; slices.Contains(roles, "ops") {
+		t.Errorf("after an empty text, the roles are %q", roles)
 	}
 }

@@ -106,7 +106,9 @@ func (r *row) readAuth0(members map[string]jsontext.Value, chosen map[string]str
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		v := members[name]
 		switch plain := plainHeader(name); {
-		case v.Kind() == 'n', plain == "tmpisunique", plain == "tenant", plain == "version":
+		case v.Kind() == 'n':
+			r.readNull(name, chosen)
+		case plain == "tmpisunique", plain == "tenant", plain == "version":
 		case plain == "notbefore" && scalar(v) == "0": // as Keycloak's API lists every user
 		case v.Kind() == '{', v.Kind() == '[':
 			nested = append(nested, name)

@@ -53,6 +53,7 @@ type row struct {
 	auth0Row
 
 	provided []string // the fields of api.ImportUser that the file has, even if they are empty
+	nulls    []string // fieldRoles and fieldGroups, if they are null in a JSON file
 	left     []string // what is left behind
 	doubts   []doubt
 	notes    []iam.FieldError

@@ -58,6 +58,7 @@ func (f *parsedFile) takeSurvey() error {
 	f.provided, f.repeated, f.roles.byFileName = map[string]bool{}, map[iam.ID]bool{}, map[string]*row{}
 	var undecided doubts
 	var hasPosix, hasHashes, someLackUserRole bool
+	nulls := nullCounts{}
 	err := f.parse(f.text(), func(r *row) error {
 		if first := f.groups.byName[iam.Fold(r.name)]; r.kind == kindGroup && first != nil && first.name != r.name {
 			return &Error{
@@ -73,6 +74,7 @@ func (f *parsedFile) takeSurvey() error {
 		}
 
 		undecided.add(r)
+		nulls.add(r)
 		hasPosix = hasPosix || r.isPosix
 		hasHashes = hasHashes || r.user.PasswordHash != ""
 		someLackUserRole = someLackUserRole || r.lacksUserRole()
@@ -109,6 +111,7 @@ func (f *parsedFile) takeSurvey() error {
 			"To prevent that, rename the role in the file")
 	}
 
+	f.leaveNulls(nulls)
 	f.groups.parentsFirst()
 	for _, g := range f.groups.rows {
 		if g.isPosix || (hasPosix && !f.definesGroups) {
