@@ -9,6 +9,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/authority"
 )
 
+// MaxNodesOnMachine is the highest value of KEYSTONE_NODES_ON_MACHINE.
+const MaxNodesOnMachine = 9
+
 func nodesOnMachine() Setting {
 	return Setting{
 		Env:  "KEYSTONE_NODES_ON_MACHINE",
@@ -17,7 +20,7 @@ func nodesOnMachine() Setting {
 		Want: "a whole number from 1 to 9",
 		Set: func(c *Config, v string) (err error) {
 			c.NodesOnMachine, err = strconv.ParseUint(v, 10, 8)
-			return cmp.Or(err, refuse(c.NodesOnMachine < 1 || c.NodesOnMachine > 9))
+			return cmp.Or(err, refuse(c.NodesOnMachine < 1 || c.NodesOnMachine > MaxNodesOnMachine))
 		},
 	}
 }

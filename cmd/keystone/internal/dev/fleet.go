@@ -2,6 +2,7 @@ package dev
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,6 +88,7 @@ func (f *fleet) start(i int) error {
 	cmd := exec.Command(program, f.arguments(n)...)
 	cmd.Env = append(nodeEnvironment(os.Environ()), PublicURLVariable+"="+f.dev.publicURL()) // the last one counts
 	cmd.Env = append(cmd.Env, f.protocolEnvironment(n)...)
+	cmd.Env = append(cmd.Env, f.dev.memorySharing())
 	if n.Name == siteNodeName {
 		cmd.Env = f.dev.site.environment(cmd.Env)
 	}
@@ -116,6 +118,14 @@ func (f *fleet) arguments(n devNode) []string {
 		args = append(args, "--no-rate-limit")
 	}
 	return args
+}
+
+// memorySharing returns the setting that divides this machine's memory among the nodes.
+func (d *Cluster) memorySharing() string {
+	const variable = "KEYSTONE_NODES_ON_MACHINE"
+	nodes := min(len(d.allNodes()), config.MaxNodesOnMachine)
+
+	return variable + "=" + cmp.Or(os.Getenv(variable), strconv.Itoa(nodes))
 }
 
 // PublicURLVariable names the address at which browsers reach a cluster.

@@ -161,3 +161,20 @@ func TestPrintedCommandsQuoteTheDataFolder(t *testing.T) {
 		t.Errorf("the command is %s", line)
 	}
 }
+
+func TestNodesShareTheMemory(t *testing.T) {
+	for _, c := range []struct {
+		cluster   Cluster
+		set, want string
+	}{
+		{Cluster{Nodes: make([]devNode, 3)}, "", "3"},
+		{Cluster{Nodes: make([]devNode, 3), site: &devSite{}}, "", "4"},
+		{Cluster{Nodes: make([]devNode, 9), site: &devSite{}}, "", "9"},
+		{Cluster{Nodes: make([]devNode, 3)}, "1", "1"},
+	} {
+		t.Setenv("KEYSTONE_NODES_ON_MACHINE", c.set)
+		if got := c.cluster.memorySharing(); got != "KEYSTONE_NODES_ON_MACHINE="+c.want {
+			t.Errorf("%d nodes get %s, want %s", len(c.cluster.allNodes()), got, c.want)
+		}
+	}
+}
