@@ -104,7 +104,7 @@ func printImportAtTerminal(out io.Writer, r *importer.Report, file string) {
 	}
 
 	fmt.Fprintln(out)
-	for _, n := range r.Reasons[:min(len(r.Reasons), shownReasons)] {
+	for _, n := range refusalsFirst(r.Reasons)[:min(len(r.Reasons), shownReasons)] {
 		printWrapped(out, "- ", fmt.Sprintf("%s, %s: %s (%s; example: %s)",
 			plural.Count(n.Rows, n.Kind, n.Kind+"s"), n.Field, n.Reason, shownOutcome(out, n.Outcome), exampleRow(n)))
 	}
@@ -118,6 +118,20 @@ func printImportAtTerminal(out io.Writer, r *importer.Report, file string) {
 	}
 
 	printSummary(out, r)
+}
+
+// refusalsFirst keeps the reasons why rows are missing from being lost among the notes about accepted rows.
+func refusalsFirst(reasons []importer.Reason) []importer.Reason {
+	var refusals, others []importer.Reason
+	for _, reason := range reasons {
+		if reason.Outcome == api.ImportRefused {
+			refusals = append(refusals, reason)
+		} else {
+			others = append(others, reason)
+		}
+	}
+
+	return append(refusals, others...)
 }
 
 func isRefusedForItsName(n api.ImportNote) bool {
