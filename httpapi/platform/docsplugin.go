@@ -1,7 +1,7 @@
 package platform
 
-// swaggerStyle fits the Authorize dialog to the screen. Its forms are taller than the dialog, so the buttons and the
-// error of a form stay at the lower edge while that form is in sight.
+// swaggerStyle fits the page to the screen. The forms of the Authorize dialog are taller than the dialog, so the buttons
+// and the error of a form stay at the lower edge while that form is in sight. No response has links.
 const swaggerStyle = `
 .swagger-ui .scope-def { display: none }
 .swagger-ui .scopes { max-height: 9em; overflow: auto }
@@ -12,6 +12,8 @@ const swaggerStyle = `
 }
 .swagger-ui .auth-btn-wrapper { position: sticky; bottom: 0; background: #fff; border-top: 1px solid #ebebeb }
 .swagger-ui .auth-container .errors { position: sticky; bottom: 56px; margin: 0 }
+.swagger-ui .response-col_links { display: none }
+.swagger-ui .responses-inner { overflow-x: auto }
 `
 
 // swaggerPlugin adapts the OpenAPI document in the browser, so that calls can be tried in Swagger UI. The served
@@ -63,6 +65,16 @@ function keepFieldDescriptions(spec) {
 	}
 }
 
+/* All OAuth forms belong to one scheme, so each of them would show the error of the one that was submitted. */
+let submittedFlow;
+
+function withOwnErrors(props) {
+	if (!submittedFlow || submittedFlow === props.schema.get("flow")) return props;
+
+	const allErrors = () => props.errSelectors.allErrors().clear();
+	return {...props, errSelectors: {...props.errSelectors, allErrors}};
+}
+
 const keystonePlugin = ({fn: {resolveSubtree}}) => ({
 	/* The resolver for OpenAPI 3.1 needs seconds whenever a route is opened. */
 	fn: {resolveSubtree: (spec, ...rest) => resolveSubtree({...spec, openapi: "3.0.3"}, ...rest)},
@@ -70,18 +82,27 @@ const keystonePlugin = ({fn: {resolveSubtree}}) => ({
 	/* Without the checkbox "Send empty value", empty fields are not sent. */
 	components: {ParameterIncludeEmpty: () => null},
 
-	/* The field for a bearer token would take the focus from the username, and scroll the dialog to its end. */
 	wrapComponents: {
+		/* The field for a bearer token would take the focus from the username, and scroll the dialog to its end. */
 		Input: (Input, {React}) => (props) => React.createElement(Input, {...props, autoFocus: false}),
+		oauth2: (Form, {React}) => (props) => React.createElement(Form, withOwnErrors(props)),
 	},
 
-	statePlugins: {spec: {wrapActions: {
-		updateJsonSpec: (update) => (spec) => {
-			keepTokenSchemes(spec);
-			emptyOptionalInputs(spec);
-			keepFieldDescriptions(spec);
-			return update(spec);
-		},
-	}}},
+	statePlugins: {
+		spec: {wrapActions: {
+			updateJsonSpec: (update) => (spec) => {
+				keepTokenSchemes(spec);
+				emptyOptionalInputs(spec);
+				keepFieldDescriptions(spec);
+				return update(spec);
+			},
+		}},
+		auth: {wrapActions: {
+			authorizeRequest: (send) => (request) => {
+				submittedFlow = request.auth.schema.get("flow");
+				return send(request);
+			},
+		}},
+	},
 });
 `

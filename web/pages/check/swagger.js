@@ -77,6 +77,7 @@ export async function expectRefusal(docs, title, fields) {
 	await error.waitFor();
 	await photograph(docs, `authorize ${docs.viewportSize().width} refused`, { fullPage: false });
 	expect("the refusal is in sight", await isInSight(error), true);
+	expect("forms that show the refusal", await docs.locator(".modal-ux .errors").count(), 1);
 }
 
 export async function authorize(docs, title, fields) {
@@ -103,5 +104,8 @@ export async function tryRoute(docs, method, path, fields = {}) {
 		scrollAndClick(route.locator(".execute")),
 	]);
 	expect(`${path} answers ${await response.text()}`, response.status(), 200);
+
+	await route.locator(".live-responses-table").waitFor();
+	expect("the width of the page", await docs.evaluate(() => document.documentElement.scrollWidth), docs.viewportSize().width);
 	return response.json();
 }
