@@ -15,15 +15,15 @@ func (b *importing) hasPartialFields() bool {
 }
 
 // followPartialFields corrects the merged user u: a field that the source has changed gets the source's value, and an
-// unchanged field keeps the stored one. A field that the source names for the first time stays as it was merged.
+// unchanged field keeps the stored one. A first value counts as a change. Any other field without marks stays as it was
+// merged.
 func (b *importing) followPartialFields(u *iam.User, stored, source iam.Profile, rec *iam.Imported) {
 	earlier := fieldMarks(rec.FieldMarks)
 
 	var kept, taken, postponed []string
 	for _, name := range b.batch.PartialFields {
-		// The first extension of a source does not replace one that was set here.
-		wasIgnored := !HadExtension(*rec) && iam.IsProfileField(name) && source.Field(name) != "" &&
-			u.Field(name) != source.Field(name)
+		// The merge has ignored a source's first extension if one was set here.
+		isFirstValue := !HadExtension(*rec) && iam.IsProfileField(name) && source.Field(name) != ""
 
 		switch {
 		case earlier.isUnchanged(name, source):
@@ -31,10 +31,8 @@ func (b *importing) followPartialFields(u *iam.User, stored, source iam.Profile,
 		case u.Field(name) != stored.Field(name) && mayHaveOwnShell(name, stored, source, *rec):
 			kept = append(kept, name)
 			b.note(name, "was kept, because it may have been set in Keystone. To remove it, set an empty value for the user's attribute "+iam.ShellAttribute)
-		case earlier.knowsField(name), wasIgnored && stored.Field(name) == "":
+		case earlier.knowsField(name), isFirstValue && u.Field(name) != source.Field(name):
 			taken = append(taken, name)
-		case wasIgnored:
-			postponed = append(postponed, name)
 		}
 
 		if b.takesRest && !earlier.isUnchanged(name, source) { // a refused row only takes values away

@@ -79,6 +79,8 @@ func TestFilesWithChangingColumns(t *testing.T) {
 	}{
 		{"first-phone", "locale:", "desk", "7", []string{"phone:+436601234567"}, "+436601234567  map[desk:7]"},
 		{"first-value", "attributes.tier:", "tier", "gold", []string{"attributes.tier:none"}, "map[tier:none]"},
+		{"new-column", "locale:", "tier", "gold", []string{"attributes.tier:none"}, "map[tier:none]"},
+		{"new-restriction", "locale:", shell, "/bin/zsh", []string{"login_shell:" + nologin}, "map[loginShell:/sbin/nologin]"},
 		{"first-shell", "login_shell:", shell, "/bin/zsh", []string{"login_shell:" + nologin}, "map[loginShell:/sbin/nologin]"},
 		{
 			"late-value", "locale:", "tier", "gold",
@@ -112,13 +114,15 @@ func TestNullInAJSONFile(t *testing.T) {
 	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
 	a.importText(`[{"username": "bob", "locale": "de", "attributes.tier": "gold", "roles": ["ops"]}]`)
 	a.importText(`[{"username": "bob", "locale": null, "attributes.tier": null, "roles": null}]`)
-	a.expectProfile("bob", "de map[]")
+	a.expectProfile("bob", "de map[tier:gold]")
 
 	if roles := a.user("bob").Roles; !slices.Contains(roles, "ops") {
 		t.Errorf("after null, the roles are %q", roles)
 	}
 
-	a.importText(`[{"username": "bob", "roles": ""}]`)
+	a.importText(`[{"username": "bob", "attributes.tier": "", "roles": ""}]`)
+	a.expectProfile("bob", "de map[]")
+
 	if roles := a.user("bob").Roles; slices.Contains(roles, "ops") {
 		t.Errorf("after an empty text, the roles are %q", roles)
 	}

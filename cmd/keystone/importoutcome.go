@@ -64,7 +64,7 @@ func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
 	printNames(out, "Groups: ", largestFirst(o.Groups))
 
 	if len(o.StayedBehind) > 0 {
-		printWrapped(out, cli.Wording(out, "Stayed behind: ", "Not imported: "), strings.Join(o.StayedBehind, ", ")+".")
+		printWrapped(out, cli.Wording(out, "Stayed behind: ", "Data not imported: "), strings.Join(o.StayedBehind, ", ")+".")
 	}
 
 	changes, _ := describeAccessChanges(o)

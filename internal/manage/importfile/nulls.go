@@ -2,43 +2,46 @@ package importfile
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
-// A JSON file has a field once any row has a value for it. In the other rows, null is then like an empty cell. This
-// file is about the fields that can give access, and are null in every row.
+// A JSON file has a field once any row has a value for it. In the other rows, null is then like an empty cell.
+// A field that is always null removes nothing, because its values may be managed in Keystone.
 
-// readNull makes an attribute a field of the file, so that its last holder loses it too.
+// readNull remembers a null in a field that can give access.
 func (r *row) readNull(header string, chosen map[string]string) {
 	switch field, _ := meaningOf(header, chosen); {
-	case strings.HasPrefix(field, fieldAttributes+"."):
-		r.provided = append(r.provided, field)
-	case field == fieldRoles:
-		r.nulls = append(r.nulls, fieldRoles)
-	case field == fieldGroups, field == fieldMemberOf:
+	case field == fieldMemberOf:
 		r.nulls = append(r.nulls, fieldGroups)
+	case field == fieldRoles, field == fieldGroups, strings.HasPrefix(field, fieldAttributes+"."):
+		r.nulls = append(r.nulls, field)
 	}
 }
 
-// nullCounts says how often the roles and the groups of a file are null.
+// nullCounts says how often each of these fields is null.
 type nullCounts map[string]int
 
 func (counts nullCounts) add(r *row) {
 	for _, field := range r.nulls {
-		counts[field]++
+		if counts[field] > 0 || len(counts) < maxLeftBehind {
+			counts[field]++
+		}
 	}
 }
 
-// leaveNulls reports roles or groups that are always null. They remove nothing, because such a file may come from a
-// program that has none, and whose people get theirs in Keystone.
+// leaveNulls reports the fields that are always null, because their last holder keeps them.
 func (s *survey) leaveNulls(counts nullCounts) {
-	for field, count := range counts {
+	for _, field := range slices.Sorted(maps.Keys(counts)) {
 		if s.provided[field] {
 			continue
 		}
 
-		for range count {
-			s.leave(fmt.Sprintf(`null for everybody's %s. To remove a person's %[1]s, write "" instead`, field))
+		what := fmt.Sprintf(`null in %s, which removes nothing while no row has a value. `+
+			`Once any row has one, even "", null counts as empty in all other rows`, printable(field))
+		for range counts[field] {
+			s.leave(what)
 		}
 	}
 }

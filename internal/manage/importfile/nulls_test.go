@@ -12,7 +12,7 @@ func TestNullForEverybody(t *testing.T) {
 		isProvided bool
 		isReported bool
 	}{
-		{`"attributes.tier": null`, "attributes.tier", true, false},
+		{`"attributes.tier": null`, "attributes.tier", false, true},
 		{`"phone": null`, fieldPhone, false, false},
 		{`"roles": null`, fieldRoles, false, true},
 		{`"memberOf": null`, fieldGroups, false, true},
@@ -26,7 +26,7 @@ func TestNullForEverybody(t *testing.T) {
 
 		isReported := false
 		for what := range f.left {
-			isReported = isReported || strings.HasPrefix(what, "null for everybody's "+c.field)
+			isReported = isReported || strings.HasPrefix(what, "null in "+c.field)
 		}
 
 		if f.provided[c.field] != c.isProvided || isReported != c.isReported {

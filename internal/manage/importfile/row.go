@@ -53,7 +53,7 @@ type row struct {
 	auth0Row
 
 	provided []string // the fields of api.ImportUser that the file has, even if they are empty
-	nulls    []string // fieldRoles and fieldGroups, if they are null in a JSON file
+	nulls    []string // the fields that can give access, and are null in a JSON file
 	left     []string // what is left behind
 	doubts   []doubt
 	notes    []iam.FieldError
