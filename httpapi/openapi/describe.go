@@ -83,7 +83,8 @@ func securitySchemes(permissions []string) engine.Object {
 		}},
 		{"oauth2", engine.Object{
 			{"type", "oauth2"},
-			{"description", "An access token from the standard OAuth token endpoint. Each call lists the scope that it needs."},
+			{"description", "An access token from the standard OAuth token endpoint. Each call lists the scope that it needs. " +
+				"A person can leave `client_id` and `client_secret` empty."},
 			{"flows", engine.Object{{"password", flow}, {"clientCredentials", flow}}},
 		}},
 		{"clientBasic", engine.Object{
