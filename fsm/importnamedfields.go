@@ -39,7 +39,7 @@ func (b *importing) namedFieldsOf(row *ImportedUser, storedMarks fieldMarks) nam
 
 func (b *importing) sameNamedFields(row *ImportedUser, rec iam.Imported) bool {
 	if b.hasPartialFields() {
-		return true // the marks of the row's parts cover these fields
+		return !b.hasFirstValue(row.User.Profile, rec)
 	}
 
 	return bytes.Equal(b.namedFieldsOf(row, rec.FieldMarks).marks, rec.FieldMarks)

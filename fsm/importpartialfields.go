@@ -20,23 +20,19 @@ func (b *importing) hasPartialFields() bool {
 func (b *importing) followPartialFields(u *iam.User, stored, source iam.Profile, rec *iam.Imported) {
 	earlier := fieldMarks(rec.FieldMarks)
 
-	var kept, taken, postponed []string
+	var kept, taken []string
 	for _, name := range b.batch.PartialFields {
-		// The merge has ignored a source's first extension if one was set here.
-		isFirstValue := !HadExtension(*rec) && iam.IsProfileField(name) && source.Field(name) != ""
+		isTaken := earlier.knowsField(name) || isFirstValue(name, source, *rec)
+		isReplaced := isTaken || u.Field(name) != stored.Field(name)
 
 		switch {
 		case earlier.isUnchanged(name, source):
 			kept = append(kept, name)
-		case u.Field(name) != stored.Field(name) && mayHaveOwnShell(name, stored, source, *rec):
+		case isReplaced && mayLiftOwnShell(name, stored, source, *rec):
 			kept = append(kept, name)
 			b.note(name, "was kept, because it may have been set in Keystone. To remove it, set an empty value for the user's attribute "+iam.ShellAttribute)
-		case earlier.knowsField(name), isFirstValue && u.Field(name) != source.Field(name):
+		case isTaken:
 			taken = append(taken, name)
-		}
-
-		if b.takesRest && !earlier.isUnchanged(name, source) { // a refused row only takes values away
-			postponed = append(postponed, name)
 		}
 	}
 
@@ -45,15 +41,21 @@ func (b *importing) followPartialFields(u *iam.User, stored, source iam.Profile,
 	u.Profile = profile
 	b.noteAttributesWithoutRoom(slices.Concat(lost, leftOut))
 
-	marks := earlier.withValues(b.batch.PartialFields, source)
-	marks.postponeFields(slices.Concat(postponed, leftOut))
+	// A refused row only takes values away. Its changes come again, and its new fields are then still new.
+	marks := slices.Clone(earlier)
+	if b.takesRest {
+		marks.postponeFields(taken)
+	} else {
+		marks = earlier.withValues(b.batch.PartialFields, source)
+		marks.postponeFields(leftOut)
+	}
+
 	rec.FieldMarks = marks
 }
 
-// mayHaveOwnShell tells whether the field is a restricted shell that the source is not known to have had for this user.
-// A file names the field for everybody once one row has it, and that must not lift a restriction that was set here.
-func mayHaveOwnShell(name string, stored, source iam.Profile, rec iam.Imported) bool {
-	if name != iam.AttributePrefix+iam.ShellAttribute || source.Field(name) != "" {
+// isFirstValue tells whether the source has a value for a field that it is known not to have had before.
+func isFirstValue(name string, source iam.Profile, rec iam.Imported) bool {
+	if source.Field(name) == "" {
 		return false
 	}
 
@@ -61,13 +63,33 @@ func mayHaveOwnShell(name string, stored, source iam.Profile, rec iam.Imported) 
 		return !marks.knowsField(name)
 	}
 
+	return iam.IsProfileField(name) && !HadExtension(rec)
+}
+
+// hasFirstValue tells whether a row has a first value. The marks of its parts can miss one, because they also cover the
+// stored values that earlier rows were completed with.
+func (b *importing) hasFirstValue(source iam.Profile, rec iam.Imported) bool {
+	return slices.ContainsFunc(b.batch.PartialFields, func(name string) bool { return isFirstValue(name, source, rec) })
+}
+
+// mayLiftOwnShell tells whether the field would loosen a restricted shell that the source is not known to have had.
+// A file names the field for everybody once one row has it, and that must not lift a restriction that was set here.
+func mayLiftOwnShell(name string, stored, source iam.Profile, rec iam.Imported) bool {
+	if name != iam.AttributePrefix+iam.ShellAttribute || !iam.LoosensShell(stored.Field(name), source.Field(name)) {
+		return false
+	}
+
+	if marks := fieldMarks(rec.FieldMarks); len(marks) > 0 || !HadExtension(rec) {
+		return !marks.knowsField(name)
+	}
+
 	// Before command version 10, only the whole extension had a mark. If that mark still fits, nothing was edited here.
-	return markAt(rec.Marks, userExtension) != markOfText(extensionText(stored))
+	return source.Field(name) == "" && markAt(rec.Marks, userExtension) != markOfText(extensionText(stored))
 }
 
 // markFieldsOfUnchangedRow records the fields that have no marks yet, such as after an import before command version 10.
 func (b *importing) markFieldsOfUnchangedRow(source iam.Profile, rec iam.Imported) {
-	if !b.hasPartialFields() {
+	if !b.hasPartialFields() || b.takesRest {
 		return
 	}
 

@@ -64,3 +64,31 @@ func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
 		})
 	}
 }
+
+func TestCorrectedRowKeepsEditsFromBeforeFieldMarks(t *testing.T) {
+	s := importInto(peopled(t))
+	row := theirs(3, "cat", "h")
+	row.User.FirstName = "Catherine"
+	row.User.Locale = "de"
+	s.bring(people(row))
+
+	var edited iam.User
+	s.view(func(r *store.Reader) { edited, _ = r.User(row.User.ID) })
+	edited.FirstName = "Cat"
+	edited.Locale = "fr"
+	edited.Attributes = map[string]string{iam.ShellAttribute: "/sbin/nologin"}
+	s.do(&UpdateUser{User: edited})
+
+	for _, isRefused := range []bool{true, false} {
+		batch := people(row)
+		batch.PartialFields = []string{"first_name", iam.LocaleField, iam.AttributePrefix + iam.ShellAttribute}
+		batch.WithholdGains = isRefused
+		s.bring(batch)
+	}
+
+	s.view(func(r *store.Reader) {
+		if u, _ := r.User(row.User.ID); !sameRow(u.Profile, edited.Profile) {
+			t.Errorf("the profile is %+v", u.Profile)
+		}
+	})
+}

@@ -67,6 +67,8 @@ func TestFilesWithChangingColumns(t *testing.T) {
 	const (
 		shell   = iam.ShellAttribute
 		nologin = "/sbin/nologin"
+
+		restricted = "map[loginShell:/sbin/nologin]"
 	)
 
 	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
@@ -93,6 +95,20 @@ func TestFilesWithChangingColumns(t *testing.T) {
 			"it map[tier:gold]",
 		},
 		{"new-shell-column", "locale:de", shell, nologin, []string{"locale,login_shell:it,"}, "it map[loginShell:/sbin/nologin]"},
+		{"first-bash", "locale:", shell, nologin, []string{"attributes.loginShell:/bin/bash"}, restricted},
+		{"first-git", "locale:", shell, nologin, []string{"login_shell:/usr/bin/git-shell"}, restricted},
+		{"stricter", "locale:", shell, "/usr/bin/git-shell", []string{"login_shell:" + nologin}, restricted},
+		{"no-profile", "groups:", shell, nologin, []string{"groups:staff", "login_shell:"}, restricted},
+		{
+			"refused-column", "locale:", shell, nologin,
+			[]string{"login_shell,expires_at:,never ever", "login_shell,expires_at:,"},
+			restricted,
+		},
+		{
+			"refused-value", "locale:", "tier", "gold",
+			[]string{"attributes.tier,expires_at:none,never ever", "attributes.tier,expires_at:none,"},
+			"map[tier:none]",
+		},
 		{"lifted-shell", "login_shell:" + nologin, "desk", "7", []string{"login_shell:/bin/bash"}, "map[desk:7]"},
 	} {
 		bring := func(file string) {
@@ -108,6 +124,18 @@ func TestFilesWithChangingColumns(t *testing.T) {
 
 		a.expectProfile(c.username, c.want)
 	}
+}
+
+func TestNewColumnBringsBackAValueThatWasRemoved(t *testing.T) {
+	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a.importText("username,locale\nbob,de")
+	a.setHere("bob", iam.ShellAttribute, "/sbin/nologin")
+	a.importText("username,locale\nbob,de")
+	a.setHere("bob", iam.ShellAttribute, "")
+	a.expectProfile("bob", "de map[]")
+
+	a.importText("username,locale,login_shell\nbob,de,/sbin/nologin")
+	a.expectProfile("bob", "de map[loginShell:/sbin/nologin]")
 }
 
 func TestNullInAJSONFile(t *testing.T) {

@@ -1,9 +1,6 @@
 package iam
 
-import (
-	"maps"
-	"path"
-)
+import "maps"
 
 // NarrowedTo returns the profile without the phone number and the attributes that wanted has changed or removed. The
 // only value that it copies from wanted is a more restricted shell.
@@ -22,16 +19,4 @@ func (p Profile) NarrowedTo(wanted Profile) Profile {
 	}
 	p.ChangeProfile(ProfileChange{Attributes: &kept})
 	return p
-}
-
-// stricterShell returns a shell that allows no more than either of two. "" is no restriction.
-func stricterShell(a, b string) string {
-	allowsNothing := func(shell string) bool { return path.Base(shell) == "nologin" || path.Base(shell) == "false" }
-	switch {
-	case b == "" || a == b || allowsNothing(a):
-		return a
-	case a == "" || allowsNothing(b):
-		return b
-	}
-	return "/bin/false"
 }

@@ -49,7 +49,7 @@ func ChangeProfile(p *iam.Profile, c iam.ProfileChange) (wrong []error) {
 func keepRestrictedShells(old, asked map[string]string) map[string]string {
 	next := map[string]string{}
 	for name, value := range old {
-		if accountstate.IsShellAttribute(name) && accountstate.ForbidsShell(value) {
+		if accountstate.IsShellAttribute(name) && iam.ForbidsShell(value) {
 			next[name] = value
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/wire/accountstate"
 )
 
@@ -86,7 +87,7 @@ func (d *doubts) refusal() error {
 // setShell keeps a login shell only if it is a restriction. Hosts may lack any other shell, which would lock its user out.
 func (r *row) setShell(shell string) {
 	r.provided = append(r.provided, fieldAttributes+"."+accountstate.ShellAttribute)
-	if accountstate.IsEmpty(shell) || !accountstate.ForbidsShell(shell) {
+	if accountstate.IsEmpty(shell) || !iam.ForbidsShell(shell) {
 		return
 	}
 

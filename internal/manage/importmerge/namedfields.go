@@ -60,5 +60,10 @@ func profileFieldsOf(partial *api.ImportPartial) []string {
 		return !iam.IsProfileText(field) && !iam.IsProfileField(field)
 	})
 
+	// With this field, which nobody has, users still get marks. They show later that a column is new.
+	if len(fields) == 0 {
+		return []string{iam.AttributePrefix}
+	}
+
 	return fields[:min(len(fields), maxPartialFields)]
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/lazyregexp"
 )
 
@@ -165,7 +166,7 @@ func (c Column) Restricts(value string) Restriction {
 	case c.Suggests == Status: // most names do not say reliably whether yes or no keeps people out
 		harmless = StatusOf(value, OtherColumn) == Active || (c.admitting && slices.Contains(onValues, word))
 	case c.Suggests == ShellForbidden:
-		harmless = !ForbidsShell(value)
+		harmless = !iam.ForbidsShell(value)
 	case c.permissive:
 		harmless = slices.Contains(onValues, word)
 	default:

@@ -22,10 +22,10 @@ func IsShellAttribute(name string) bool {
 
 var shellPath = lazyregexp.New(`^/[\w./+-]+$`)
 
-// RestrictedShell returns the first shell for which ForbidsShell is true, or "". The result is safe in a line of /etc/passwd.
+// RestrictedShell returns the first shell for which iam.ForbidsShell is true, or "". The result is safe in a line of /etc/passwd.
 func RestrictedShell(shells ...string) string {
 	const longest = 200
-	i := slices.IndexFunc(shells, ForbidsShell)
+	i := slices.IndexFunc(shells, iam.ForbidsShell)
 	if i < 0 {
 		return ""
 	}
@@ -33,15 +33,4 @@ func RestrictedShell(shells ...string) string {
 		return shell
 	}
 	return "/bin/false"
-}
-
-// ordinaryShells let their user run any command.
-var ordinaryShells = strings.Fields("sh bash dash ash zsh ksh mksh pdksh oksh csh tcsh fish nu elvish xonsh yash rc pwsh tmux screen")
-
-// ForbidsShell tells whether a login shell keeps its user from running commands, as nologin, false, rbash and git-shell do. Sites write
-// such programs themselves, so every unknown program counts.
-func ForbidsShell(shell string) bool {
-	shell = strings.TrimSpace(shell)
-	program := strings.TrimRight(shell[strings.LastIndexByte(shell, '/')+1:], "0123456789.-") // without a version, as in zsh-5.9
-	return shell != "" && !slices.Contains(ordinaryShells, program)
 }
