@@ -67,6 +67,10 @@ func openExplicit(ctx context.Context, cmd *cobra.Command, url string, mapping i
 	}
 
 	printWrapped(out, "", "If one of them affects access, add a rule to "+path+", or add a flag such as --answer 'users.status=[1]' or --answer bans=blocked.")
+	if len(mapping.Suspicions()) > 0 {
+		printWrapped(out, "", `An entry with "!" stays in this list until you confirm the profile, even if you have written a rule for it.`)
+	}
+
 	return source, confirmProfile(ctx, cmd, path, profile, len(suspicions) > 0)
 }
 
