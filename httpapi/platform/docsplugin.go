@@ -14,6 +14,7 @@ const swaggerStyle = `
 .swagger-ui .auth-container .errors { position: sticky; bottom: 56px; margin: 0 }
 .swagger-ui .response-col_links { display: none }
 .swagger-ui .responses-inner { overflow-x: auto }
+.swagger-ui .opblock .opblock-section-header { flex-wrap: wrap; row-gap: 8px }
 `
 
 // swaggerPlugin adapts the OpenAPI document in the browser, so that calls can be tried in Swagger UI. The served
