@@ -55,7 +55,7 @@ func openExplicit(ctx context.Context, cmd *cobra.Command, url string, mapping i
 		return source, err
 	}
 
-	printWrapped(out, "", "The mapping does not use these columns and tables, although they differ between the users who can sign in:")
+	printWrapped(out, "", "These columns and tables may affect access, because they differ between users:")
 	for _, q := range suspicions {
 		printWrapped(out, "! ", q.Key+": "+q.Text)
 	}
@@ -66,7 +66,7 @@ func openExplicit(ctx context.Context, cmd *cobra.Command, url string, mapping i
 		}
 	}
 
-	printWrapped(out, "", "If one of them affects access, add a rule to "+path+", or add a flag such as --answer 'users.status=[1]' or --answer bans=blocked.")
+	printWrapped(out, "", "If one of them does, add a rule to "+path+", or add a flag such as --answer 'users.status=[1]' or --answer bans=blocked.")
 	if len(mapping.Suspicions()) > 0 {
 		printWrapped(out, "", `An entry with "!" stays in this list until you confirm the profile, even if you have written a rule for it.`)
 	}
