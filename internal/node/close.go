@@ -73,7 +73,9 @@ func (n *Node) Close(ctx context.Context) error {
 func (n *Node) leave(ctx context.Context) {
 	n.server.Leave()
 	n.cluster.StepDown(ctx)
-	if n.config.Drain > 0 {
+
+	// A damaged node can't answer requests meanwhile, and waiting would delay its repair.
+	if n.config.Drain > 0 && n.damage.Load() == nil {
 		select {
 		case <-time.After(n.config.Drain):
 		case <-ctx.Done():

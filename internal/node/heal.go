@@ -52,8 +52,6 @@ func (n *Node) Heal(ctx context.Context) (*Node, error) {
 	closing, cancel := context.WithTimeout(ctx, healStopTimeout)
 	defer cancel()
 
-	n.config.Drain = 0
-
 	// Close the cluster first, so that the others elect a leader at once, and requests that wait for this node's log
 	// end.
 	stuck := n.cluster.Close(closing)
