@@ -79,12 +79,12 @@ func mayLiftOwnShell(name string, stored, source iam.Profile, rec iam.Imported) 
 		return false
 	}
 
-	if marks := fieldMarks(rec.FieldMarks); len(marks) > 0 || !HadExtension(rec) {
+	if marks := fieldMarks(rec.FieldMarks); len(marks) > 0 {
 		return !marks.knowsField(name)
 	}
 
 	// Before command version 10, only the whole extension had a mark. If that mark still fits, nothing was edited here.
-	return source.Field(name) == "" && markAt(rec.Marks, userExtension) != markOfText(extensionText(stored))
+	return markAt(rec.Marks, userExtension) != markOfText(extensionText(stored))
 }
 
 // markFieldsOfUnchangedRow records the fields that have no marks yet, such as after an import before command version 10.

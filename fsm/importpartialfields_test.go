@@ -30,14 +30,18 @@ func TestUnchangedRowOfAnEarlierImportGetsFieldMarks(t *testing.T) {
 func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
 	const nologin = "/sbin/nologin"
 	restricted := map[string]string{iam.ShellAttribute: nologin}
+	ordinary := map[string]string{iam.ShellAttribute: "/bin/bash"}
 
 	for _, c := range []struct {
 		name     string
 		imported map[string]string // by an import that left no field marks
+		next     map[string]string
 		want     string
 	}{
-		{"restricted in Keystone", nil, nologin},
-		{"restricted by the file", restricted, ""},
+		{"restricted in Keystone", nil, nil, nologin},
+		{"restricted in Keystone, with a shell in the file", ordinary, ordinary, nologin},
+		{"restricted by the file", restricted, nil, ""},
+		{"restricted by the file, which now has a shell", restricted, ordinary, "/bin/bash"},
 	} {
 		s := importInto(peopled(t))
 		row := theirs(3, "cat", "h")
@@ -51,7 +55,7 @@ func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
 		s.do(&UpdateUser{User: edited})
 
 		row.User.Locale = "it"
-		row.User.Attributes = nil
+		row.User.Attributes = c.next
 		batch := people(row)
 		batch.PartialFields = []string{iam.LocaleField, iam.AttributePrefix + iam.ShellAttribute}
 		s.bring(batch)
