@@ -12,6 +12,11 @@ type Sharing struct {
 	Turn         string // these forms send it back
 	LocalPasskey bool   // a passkey was refused because it is stored on this computer
 
+	// The script keeps a copy of the administrator's mark, in case the browser loses its cookies:
+
+	Mark        string // the cookie, in the form of document.cookie; "" if the browser is not marked
+	MarkIsKnown bool   // false if the cookies may have been lost
+
 	// While somebody is signed in on a shared computer:
 
 	Script      string // see SharedScript

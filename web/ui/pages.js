@@ -1,5 +1,6 @@
 // Hosted pages work without this script. It shows passwords on request, keeps forms from being sent twice, copies
-// secrets, saves recovery codes, prints invitations, and repeats a sign-in for which Keystone was too busy.
+// secrets, saves recovery codes, prints invitations, keeps a shared computer's mark, and repeats a sign-in for which
+// Keystone was too busy.
 
 for (const button of document.querySelectorAll(".reveal")) {
 	const input = button.previousElementSibling;
@@ -39,6 +40,36 @@ sharedBox?.addEventListener("change", () => {
 		input.autocomplete = sharedBox.checked ? "off" : input.dataset.usual;
 	}
 });
+
+// A sign-out on a shared computer deletes all cookies, and a second request puts the administrator's mark back. If that
+// request never arrives, the next page restores the mark from a copy.
+function keepSharedMark(key) {
+	const { mark } = document.body.dataset;
+	const copyOfMark = localStorage.getItem(key);
+	if (mark) {
+		localStorage.setItem(key, mark);
+	} else if (mark === "") {
+		localStorage.removeItem(key);
+	} else if (copyOfMark) {
+		document.cookie = copyOfMark;
+		showSharedMark();
+	}
+}
+
+function showSharedMark() {
+	if (sharedBox) {
+		sharedBox.checked = true;
+		sharedBox.disabled = true;
+		sharedBox.dispatchEvent(new Event("change"));
+	}
+}
+
+try {
+	const basePath = new URL("..", document.currentScript.src).pathname; // several clusters may have one host name
+	keepSharedMark(`keystone-shared ${basePath}`);
+} catch {
+	// Storage is turned off, so the cookie is the only mark.
+}
 
 // copyText tells whether it succeeded. If not, the element stays selected, so that people can copy it themselves.
 async function copyText(element, text) {

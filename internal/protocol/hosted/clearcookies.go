@@ -4,12 +4,14 @@ import (
 	"context"
 	"crypto/rand"
 	"net/http"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/protocol/signin"
 )
 
 // A sign-out on a shared computer ends with Clear-Site-Data, which signs the person out of the applications in Keystone's domain.
 // Browsers also delete the cookies that come with that header, so a second request puts Keystone's own cookies back.
+// That request is lost if the person presses Back or the link fails, so pages.js keeps a copy of the mark.
 
 // fieldCleared holds a signin.Clearing.
 const fieldCleared = "cleared"
@@ -77,4 +79,15 @@ func (s *Site) restoreCookies(ctx context.Context, q *Request) (_ *Reply, err er
 	s.changeCookie(q, cookieHandover, s.SignIn.SealHandover(c.Handover), 0)
 	q.cleared = true
 	return s.finishSignOut(ctx, q, reply, signin.Farewell{Logout: c.Logout, Partial: c.Partial})
+}
+
+// markToKeep returns the mark as a cookie that a script can set, or "" if the browser has none. A browser from which an
+// administrator has removed the mark still has cookieTurn. One without both may have lost its cookies, so known is false.
+func (s *Site) markToKeep(q *Request) (mark string, known bool) {
+	if s.cookie(q, cookieMarked) == "" {
+		return "", s.cookie(q, cookieTurn) != ""
+	}
+
+	header := s.ownCookie(cookieMarked, "1", markSeconds).Header()
+	return strings.Replace(header, "; HttpOnly", "", 1), true
 }

@@ -99,8 +99,7 @@ func (s *Site) refuseLocalPasskey(q *Request) {
 // isReplayed tells whether a sign-in form is older than the last sign-in on a shared computer. With Back and Reload, the next person
 // could otherwise send it again, password included.
 func (s *Site) isReplayed(q *Request) bool {
-	turn := s.cookie(q, cookieTurn)
-	return turn != "" && q.Form.Get(fieldTurn) != turn
+	return q.Form.Get(fieldTurn) != s.cookie(q, cookieTurn)
 }
 
 // noteSignedIn leaves the cookies by which the browser is recognized later. Those of a shared computer name nobody.
@@ -137,6 +136,8 @@ func (s *Site) frameSharing(q *Request, r *Reply, p pages.Page, f *pages.Frame) 
 		Turn:         s.cookie(q, cookieTurn),
 		LocalPasskey: q.localPasskey,
 	}
+	f.Sharing.Mark, f.Sharing.MarkIsKnown = s.markToKeep(q)
+
 	if b := q.sharedSession; b != nil {
 		f.Sharing.Script = SharedScript(b)
 		f.Sharing.IdleMinutes = int(b.IdleSeconds / 60)

@@ -27,9 +27,6 @@ func TestTwoPeopleShareABrowser(t *testing.T) {
 	// With --ignore-certificate-errors, Chromium would cache nothing.
 	b := testbrowser.NewChromium(t, "--host-resolver-rules=MAP *.example.com 127.0.0.1, MAP * ~NOTFOUND", "--no-proxy-server",
 		"--ignore-certificate-errors-spki-list="+s.publicKeyHashes())
-	signIn := func(name string) *testbrowser.Chromium {
-		return b.Type("#username", name).Type("#password", testcluster.Password).Click("#login-submit")
-	}
 	work := func(name string) {
 		for _, address := range []string{s.app + "/careless/inbox", s.app + "/careless/letter", s.auth + "/logout", s.auth + "/account"} {
 			if !strings.Contains(b.Open(address).Source(), name) {
@@ -54,18 +51,18 @@ func TestTwoPeopleShareABrowser(t *testing.T) {
 	}
 
 	b.Open(s.auth + "/account/shared-computer")
-	signIn("chief").Click("#shared-mark").Shows("#shared-notice")
+	signInAs(b, "chief").Click("#shared-mark").Shows("#shared-notice")
 
 	b.Open(s.app + "/careless/start")
-	signIn("alice").Arrives(s.app + "/careless/start")
+	signInAs(b, "alice").Arrives(s.app + "/careless/start")
 	work("alice")
 	switchPerson()
 	findsNothingOf("alice", 6)
 
-	signIn("carol").Arrives(s.app + "/careless/inbox")
+	signInAs(b, "carol").Arrives(s.app + "/careless/inbox")
 	work("carol")
 	switchPerson()
-	signIn("alice").Shows("#switch-person")
+	signInAs(b, "alice").Shows("#switch-person")
 	findsNothingOf("carol", 7)
 
 	// A page that was left open closes by itself when the session ends.
@@ -73,8 +70,32 @@ func TestTwoPeopleShareABrowser(t *testing.T) {
 	b.Run(`return fetch("/logout", {method: "POST", redirect: "manual"}).then(() => document.dispatchEvent(new Event("visibilitychange")))`, nil)
 	b.Shows("#login-submit")
 
-	signIn("alice").Shows("#switch-person")
+	signInAs(b, "alice").Shows("#switch-person")
 	s.checkHandoverWithoutSession(b)
+	s.checkMarkOutlivesCookies(b)
+}
+
+func signInAs(b *testbrowser.Chromium, name string) *testbrowser.Chromium {
+	return b.Type("#username", name).Type("#password", testcluster.Password).Click("#login-submit")
+}
+
+// checkMarkOutlivesCookies leaves the browser without cookies, as a sign-out does if Back cancels its last request.
+func (s *stage) checkMarkOutlivesCookies(b *testbrowser.Chromium) {
+	b.Open(s.auth + "/login").Forget()
+	b.Open(s.auth + "/account").Shows("#shared:checked:disabled")
+	signInAs(b, "alice").Click("#switch-person").Shows("#shared-notice")
+
+	// This form is older than the loss of the cookies, like one that Back and Reload would send again.
+	b.Forget()
+	signInAs(b, "alice").Shows("#fault")
+	b.Open(s.auth + "/account/shared-computer").Shows("#shared-notice")
+
+	signInAs(b, "chief").Click("#shared-unmark").Shows("#shared:not(:checked)")
+	b.Forget()
+	b.Open(s.auth + "/account").Shows("#shared:not(:checked)")
+	if strings.Contains(signInAs(b, "alice").Shows("#nav-account").Source(), "switch-person") {
+		s.t.Error("the mark has come back after an administrator removed it")
+	}
 }
 
 // checkHandoverWithoutSession has alice use two applications that have no logout address, and switch person after her session has ended.
