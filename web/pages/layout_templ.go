@@ -132,7 +132,7 @@ func layout(f Frame, t *texts, p Page) templ.Component {
 				return templ_7745c5c3_Err
 			}
 		}
-		if f.Sharing.MarkIsKnown {
+		if f.Sharing.Mark != "" {
 			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 10, " data-mark=\"")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err

@@ -11,11 +11,7 @@ type Sharing struct {
 	Shared       bool
 	Turn         string // these forms send it back
 	LocalPasskey bool   // a passkey was refused because it is stored on this computer
-
-	// The script keeps a copy of the administrator's mark, in case the browser loses its cookies:
-
-	Mark        string // the cookie, in the form of document.cookie; "" if the browser is not marked
-	MarkIsKnown bool   // false if the cookies may have been lost
+	Mark         string // the administrator's mark, of which pages.js keeps a copy for document.cookie
 
 	// While somebody is signed in on a shared computer:
 

@@ -45,22 +45,21 @@ sharedBox?.addEventListener("change", () => {
 // request never arrives, the next page restores the mark from a copy.
 function keepSharedMark(key) {
 	const { mark } = document.body.dataset;
-	const copyOfMark = localStorage.getItem(key);
 	if (mark) {
 		localStorage.setItem(key, mark);
-	} else if (mark === "") {
-		localStorage.removeItem(key);
-	} else if (copyOfMark) {
-		document.cookie = copyOfMark;
-		showSharedMark();
+		document.getElementById("shared-unmark")?.addEventListener("click", () => localStorage.removeItem(key));
+	} else if (localStorage.getItem(key)) {
+		restoreSharedMark(localStorage.getItem(key));
 	}
 }
 
-function showSharedMark() {
-	if (sharedBox) {
-		sharedBox.checked = true;
-		sharedBox.disabled = true;
-		sharedBox.dispatchEvent(new Event("change"));
+function restoreSharedMark(mark) {
+	const before = document.cookie;
+	document.cookie = mark;
+
+	const restored = document.cookie !== before; // a browser that refuses cookies must not load the page forever
+	if (restored && sharedBox) {
+		location.replace(location.href); // unlike a reload, this never sends a form again
 	}
 }
 

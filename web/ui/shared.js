@@ -5,9 +5,11 @@ const given = new URL(import.meta.url).searchParams;
 const activity = new URL(`../session/activity?session=${given.get("session")}`, import.meta.url);
 const idleLimit = 1000 * Number(given.get("idle"));
 const period = 10_000;
+const navigationTime = 30_000;
 
 let active = false;
 let confirmedAt = Date.now();
+let leavingAt = 0;
 
 async function check() {
 	const method = active ? "POST" : "GET";
@@ -16,9 +18,21 @@ async function check() {
 	if (answer?.ok) {
 		confirmedAt = Date.now();
 	} else if (answer?.status === 409 || Date.now() - confirmedAt > idleLimit) {
-		document.body.replaceChildren();
+		closePage();
+	}
+}
+
+// closePage lets a navigation finish, because it may be the sign-out itself, which takes several requests.
+function closePage() {
+	document.body.replaceChildren();
+	if (Date.now() - leavingAt > navigationTime) {
 		location.replace(new URL("../login", import.meta.url));
 	}
+}
+
+// Safari on iOS has no beforeunload.
+for (const type of ["beforeunload", "submit"]) {
+	addEventListener(type, () => (leavingAt = Date.now()));
 }
 
 for (const type of ["keydown", "pointerdown", "wheel"]) {

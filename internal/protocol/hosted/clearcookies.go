@@ -81,13 +81,12 @@ func (s *Site) restoreCookies(ctx context.Context, q *Request) (_ *Reply, err er
 	return s.finishSignOut(ctx, q, reply, signin.Farewell{Logout: c.Logout, Partial: c.Partial})
 }
 
-// markToKeep returns the mark as a cookie that a script can set, or "" if the browser has none. A browser from which an
-// administrator has removed the mark still has cookieTurn. One without both may have lost its cookies, so known is false.
-func (s *Site) markToKeep(q *Request) (mark string, known bool) {
+// markForScript returns the mark as a cookie that a script can set, or "" if the browser has none.
+func (s *Site) markForScript(q *Request) string {
 	if s.cookie(q, cookieMarked) == "" {
-		return "", s.cookie(q, cookieTurn) != ""
+		return ""
 	}
 
 	header := s.ownCookie(cookieMarked, "1", markSeconds).Header()
-	return strings.Replace(header, "; HttpOnly", "", 1), true
+	return strings.Replace(header, "; HttpOnly", "", 1)
 }

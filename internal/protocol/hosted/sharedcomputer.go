@@ -130,14 +130,17 @@ func (s *Site) frameSharing(q *Request, r *Reply, p pages.Page, f *pages.Frame) 
 		return nil
 	}
 
+	if s.cookie(q, cookieMarked) != "" && s.cookie(q, cookieTurn) == "" { // pages.js has restored only the mark
+		s.changeCookie(q, cookieTurn, rand.Text(), turnSeconds)
+	}
+
 	f.Sharing = pages.Sharing{
 		Offered:      s.cookie(q, cookieMarked) == "" && q.sharedSession == nil && s.SignIn.KnowsSharedComputers(),
 		Shared:       s.isShared(q),
 		Turn:         s.cookie(q, cookieTurn),
 		LocalPasskey: q.localPasskey,
+		Mark:         s.markForScript(q),
 	}
-	f.Sharing.Mark, f.Sharing.MarkIsKnown = s.markToKeep(q)
-
 	if b := q.sharedSession; b != nil {
 		f.Sharing.Script = SharedScript(b)
 		f.Sharing.IdleMinutes = int(b.IdleSeconds / 60)

@@ -72,6 +72,7 @@ func TestTwoPeopleShareABrowser(t *testing.T) {
 
 	signInAs(b, "alice").Shows("#switch-person")
 	s.checkHandoverWithoutSession(b)
+	s.checkSignOutIsNotCancelled(b)
 	s.checkMarkOutlivesCookies(b)
 }
 
@@ -82,19 +83,32 @@ func signInAs(b *testbrowser.Chromium, name string) *testbrowser.Chromium {
 // checkMarkOutlivesCookies leaves the browser without cookies, as a sign-out does if Back cancels its last request.
 func (s *stage) checkMarkOutlivesCookies(b *testbrowser.Chromium) {
 	b.Open(s.auth + "/login").Forget()
-	b.Open(s.auth + "/account").Shows("#shared:checked:disabled")
-	signInAs(b, "alice").Click("#switch-person").Shows("#shared-notice")
+	b.Open(s.auth + "/account").Shows("#shared-notice")
 
-	// This form is older than the loss of the cookies, like one that Back and Reload would send again.
-	b.Forget()
-	signInAs(b, "alice").Shows("#fault")
-	b.Open(s.auth + "/account/shared-computer").Shows("#shared-notice")
+	// This form is older than the next loss of the cookies, like one that Back and Reload would send again.
+	b.Forget().Run(`document.body.id = "old-page"`, nil)
+	signInAs(b, "alice").Shows("body:not(#old-page) #shared-notice")
 
-	signInAs(b, "chief").Click("#shared-unmark").Shows("#shared:not(:checked)")
+	signInAs(b.Open(s.auth+"/account/shared-computer"), "chief").Click("#shared-unmark").Shows("#shared")
 	b.Forget()
-	b.Open(s.auth + "/account").Shows("#shared:not(:checked)")
-	if strings.Contains(signInAs(b, "alice").Shows("#nav-account").Source(), "switch-person") {
+	if strings.Contains(signInAs(b.Open(s.auth+"/account"), "alice").Shows("#nav-account").Source(), "switch-person") {
 		s.t.Error("the mark has come back after an administrator removed it")
+	}
+}
+
+// checkSignOutIsNotCancelled ends the session while a page is being left. The page must turn blank, and not navigate by itself.
+func (s *stage) checkSignOutIsNotCancelled(b *testbrowser.Chromium) {
+	signInAs(b.Open(s.auth+"/account"), "alice").Shows("#switch-person")
+	b.Run(`return (async () => {
+		const blank = new Promise((done) => new MutationObserver(done).observe(document.body, { childList: true }));
+		dispatchEvent(new Event("beforeunload"));
+		await fetch("/logout", { method: "POST", redirect: "manual" });
+		document.dispatchEvent(new Event("visibilitychange"));
+		await blank;
+	})()`, nil)
+
+	if at, page := b.At(), b.Source(); at != s.auth+"/account" || strings.Contains(page, "alice") {
+		s.t.Errorf("the browser is at %s:\n%s", at, page)
 	}
 }
 
