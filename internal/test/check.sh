@@ -32,11 +32,12 @@ side_by_side() {
 check_change() {
   # The quick tests come before the tools are installed, because they must need only Go.
   stages test
-  side_by_side 'need-tools check-types' lint
+  # check-artifacts adds network interfaces, so no stage with a browser may run beside it: see need.SteadyNetwork.
+  side_by_side 'need-tools check-types check-artifacts' lint
   side_by_side 'test-disk check-deploy' test-slow
   stages test-race
   # These stages wait half of the time, for a browser or a download.
-  side_by_side 'check-pages check-console' 'check-login check-artifacts check-sdks'
+  side_by_side 'check-pages check-console' 'check-login check-sdks'
 
   printf '\nThese tests wait for make check-release:\n'
   sed -n '/waits for make check-release/s/.*"Test":"\([^"]*\)".*/  \1/p' "$TEST_LOGS"/*.json | sort -u
