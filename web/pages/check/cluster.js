@@ -98,7 +98,8 @@ export async function startEmpty(program) {
 	const port = await freePorts(5);
 	const dev = await run(program, ["dev", "--json", "--port", String(port), "--demo-port", String(port + 4), "--data", join(folder, "keystone-dev")]);
 	const stop = () => dev.end().then(() => rm(folder, { recursive: true, force: true }));
-	return { ...dev.told, folder, terminal: dev.terminal, demo: `http://localhost:${port + 4}`, stop };
+	const revive = () => dev.process.kill("SIGHUP");
+	return { ...dev.told, folder, terminal: dev.terminal, demo: `http://localhost:${port + 4}`, stop, revive };
 }
 
 // run starts `keystone dev` and returns what it tells once the nodes serve.

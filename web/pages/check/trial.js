@@ -230,6 +230,18 @@ const steps = {
 		await visit("");
 		await card(page, "First steps").getByText("Done").nth(3).waitFor();
 	},
+
+	async "the findings follow a node that dies and returns"() {
+		const finding = page.getByText("Nodes that do not answer: 1.");
+		page.quiet = true;
+		process.kill(cluster.nodes[2].pid, "SIGKILL");
+		await page.getByText("If one more node fails, the cluster stops").waitFor();
+		await finding.waitFor();
+
+		cluster.revive();
+		await page.getByText("All 3 nodes are running").waitFor();
+		await finding.waitFor({ state: "detached" });
+	},
 };
 
 let step;

@@ -20,7 +20,13 @@ async function ask() {
 // Attention shows the serious findings of all nodes above every screen. It also compares clocks, because nodes without a time server
 // can agree on a wrong time.
 export function Attention() {
-	const { data } = useQuery({ queryKey: ["attention"], queryFn: ask, refetchInterval: 60_000, retry: false });
+	const { data } = useQuery({
+		queryKey: ["attention"],
+		queryFn: ask,
+		// Whoever is mending a problem waits for the banner to go.
+		refetchInterval: ({ state }) => (state.data?.alerts.length ? 5000 : 60_000),
+		retry: false,
+	});
 	const [open, setOpen] = useState(false);
 	if (!data) {
 		return null;

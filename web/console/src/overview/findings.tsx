@@ -1,9 +1,11 @@
+import { useEffect, useRef } from "react";
 import { Link } from "wouter";
 import { base } from "../api/base";
 import { api, type Schemas } from "../api/client";
 import { withLabels } from "../settings/table";
 import { Badge, Loaded } from "../ui/state";
 import { counted } from "../ui/time";
+import { useCluster, verdict } from "./cluster";
 import { Trial } from "./trial";
 
 type Finding = Schemas["Finding"];
@@ -68,9 +70,27 @@ const places: Record<string, [label: string, path: string]> = {
 
 const signs = { critical: <Badge tone="bad">Critical</Badge>, warning: <Badge tone="warn">Warning</Badge>, next: <Badge tone="accent">Next step</Badge> };
 
+// useFindings asks once a minute, and whenever the cluster's health changes, so that the two don't contradict each other.
+function useFindings() {
+	const query = api.useQuery("get", "/api/v1/admin/doctor", {}, { refetchInterval: 60_000 });
+	const { refetch } = query;
+
+	const { data: status } = useCluster();
+	const health = status && verdict(status).text;
+	const lastHealth = useRef(health);
+	useEffect(() => {
+		if (lastHealth.current && lastHealth.current !== health) {
+			void refetch();
+		}
+		lastHealth.current = health;
+	}, [health, refetch]);
+
+	return query;
+}
+
 // Findings are what `keystone doctor` prints.
 export function Findings() {
-	const query = api.useQuery("get", "/api/v1/admin/doctor", {}, { refetchInterval: 60_000 });
+	const query = useFindings();
 	return (
 		<Loaded query={query} size="4rem">
 			{({ findings, trial }) => (
