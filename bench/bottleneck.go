@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"math"
 	"slices"
 )
 
@@ -23,7 +24,7 @@ const (
 
 const (
 	busyNode = 0.75 // of its processors
-	// slowWrite is a disk or network latency, in microseconds, that is too high to be explained by busy processors alone.
+	// slowWrite is a difference between disk and network latency, in microseconds, that busy processors can't explain: they delay both alike.
 	slowWrite = 10_000
 )
 
@@ -66,7 +67,7 @@ func bottleneckOf(s Step, sharesMachine bool) (_ Bottleneck, advice string) {
 	}
 
 	onlyWrites := !s.missed(opIntrospect, opServiceToken, opLDAPBind)
-	slowWrites := onlyWrites && max(u.Disk, u.Network) > slowWrite
+	slowWrites := onlyWrites && math.Abs(u.Disk-u.Network) > slowWrite
 
 	// A node and a load generator that wait for each other don't quite fill their machine.
 	competesForProcessors := sharesMachine && s.AllCPU > busyNode && !onlyWrites
@@ -74,7 +75,7 @@ func bottleneckOf(s Step, sharesMachine bool) (_ Bottleneck, advice string) {
 	case u.CPU > busyNode && !slowWrites:
 		return Processors, fmt.Sprintf("A node used %s of its processors. Add processors.", wholePercent(u.CPU))
 	case machineFull && !slowWrites, competesForProcessors:
-		return Processors, fmt.Sprintf("This machine's processors were %s busy. Add processors.", wholePercent(s.AllCPU))
+		return Processors, fmt.Sprintf("This machine's processors were %s busy. Add processors, or stop other programs that keep them busy.", wholePercent(s.AllCPU))
 	case onlyWrites && u.Disk >= u.Network:
 		return Disk, fmt.Sprintf("A write to the disk took %s on average. Use faster disks: more nodes don't make writes faster.", Microseconds(u.Disk))
 	case onlyWrites:
