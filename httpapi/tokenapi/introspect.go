@@ -320,6 +320,9 @@ func readIntrospection(x *engine.Exchange) (introspection, error) {
 // jwks sends the public keys. Caches may keep them for a minute, because a new key is published much longer than that
 // before it signs tokens.
 func (a *API) jwks(x *engine.Exchange) error {
+	// The first key of an algorithm signs at once, and another node may have just created it. Without a leader, no key is created.
+	_ = a.State.CatchUp(x.Context())
+
 	x.HTTP.Response.Header.Set("Cache-Control", "public, max-age=60")
 	x.HTTP.SetContentType("application/jwk-set+json")
 	x.HTTP.SetBody(a.View.JWKS(x.Now))

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
@@ -86,5 +87,34 @@ func TestSomebodyNew(t *testing.T) {
 		if err := f(b.Answered("code")); err != nil {
 			t.Errorf("%s on a node that is behind: %v", name, err)
 		}
+	}
+}
+
+// TestLaggingNodePublishesANewKey: the first key of an algorithm signs at once, and the application may fetch it from any node.
+func TestLaggingNodePublishesANewKey(t *testing.T) {
+	testcluster.InParallel(t)
+	c, holdBack := startLaggingProvider(t)
+	app := testcluster.NewApplication(t, c, func(made *iam.Client) { made.IDAlgorithm = "EdDSA" })
+	c.CreateUser("alice")
+	leader, slow := c.Leader(), c.Followers()[0]
+	code := testcluster.NewBrowser(t, c).Open(app.Request()).LogIn("alice").Answered("code")
+	c.WaitAgreed()
+
+	holdBack(slow)
+	if _, err := leader.Operator().CreateUser(t.Context(), api.CreateUserRequest{Username: "bob", Email: "bob@example.org", Password: testcluster.Password}); err != nil {
+		t.Fatal(err)
+	}
+
+	here := oidc.ClientContext(t.Context(), &http.Client{Transport: testcluster.OnlyNode(leader)})
+	tokens, err := app.Config.Exchange(here, code, oauth2.VerifierOption(testcluster.Verifier))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	there := oidc.ClientContext(t.Context(), &http.Client{Transport: testcluster.OnlyNode(slow)})
+	idToken, _ := tokens.Extra("id_token").(string)
+	keys := oidc.NewRemoteKeySet(there, testcluster.Issuer+"/.well-known/jwks.json")
+	if _, err := keys.VerifySignature(there, idToken); err != nil {
+		t.Error(err)
 	}
 }
