@@ -78,6 +78,26 @@ func TestStallsDoNotLowerTheLimit(t *testing.T) {
 	}
 }
 
+func TestSizeNotesDisturbances(t *testing.T) {
+	passed := func(factor, cpu float64) Step { return Step{Factor: factor, Round: Round{AllCPU: cpu}} }
+	failed := func(factor float64) Step { return Step{Factor: factor, Misses: []Miss{{Operation: opRefresh}}} }
+	for name, c := range map[string]struct {
+		steps []Step
+		want  []string
+	}{
+		"the load fills the machine": {[]Step{passed(0.25, 0.3), passed(0.5, 0.92), passed(1, 1), failed(2)}, nil},
+		"other programs fill it":     {[]Step{passed(0.25, 1), passed(1, 1), failed(2)}, []string{noteOtherPrograms}},
+		"a stall":                    {[]Step{failed(0.25), passed(1, 0.5), failed(2)}, []string{fmt.Sprintf(noteStall, percent(0.25))}},
+		"a stall that was repeated":  {[]Step{failed(0.25), passed(0.25, 0.1), passed(1, 0.5)}, nil},
+	} {
+		r := Report{Targets: []string{"a", "b", "c"}}
+		r.conclude(Demand{Refreshes: 20}, c.steps, runningNodes(3))
+		if !slices.Equal(r.Notes, c.want) {
+			t.Errorf("%s: %q", name, r.Notes)
+		}
+	}
+}
+
 func TestLostNodeIsNoVerdictOnCapacity(t *testing.T) {
 	for lostAt, want := range map[float64]string{0.25: "unknown: node failure", 4: Enough} {
 		steps := climb(t.Context(), minFactor, 8, func(factor float64) Step {

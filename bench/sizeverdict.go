@@ -80,6 +80,24 @@ func (r *Report) conclude(d Demand, steps []Step, cluster api.Cluster) {
 	if r.Machine.Local {
 		r.Notes = append(r.Notes, fmt.Sprintf(noteSizedOnNode, wholePercent(ownCPU)))
 	}
+	r.Notes = append(r.Notes, z.noteDisturbances()...)
+}
+
+// noteDisturbances explains the steps that show something other than the test's own load.
+func (z *Sizing) noteDisturbances() (notes []string) {
+	steps := z.ByLoad()
+	for _, s := range steps {
+		if !s.held() && s.Factor < z.Capacity {
+			notes = append(notes, fmt.Sprintf(noteStall, percent(s.Factor)))
+		}
+	}
+
+	// A quarter of a load that passed can't fill the machine.
+	filledByOthers := func(s Step) bool { return s.AllCPU > fullCPU && s.Factor <= z.Capacity/4 }
+	if slices.ContainsFunc(steps, filledByOthers) {
+		notes = append(notes, noteOtherPrograms)
+	}
+	return notes
 }
 
 // judgeMemory makes the token cache part of the verdict. Steps that held say little about it, because a sample fits into any cache.

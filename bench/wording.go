@@ -49,6 +49,8 @@ const (
 	noteNodesDown        = "The test ran on only %d of the cluster's %d nodes. To see why, run: keystone cluster status"
 	noteServiceChecks    = "The token checks used a service's tokens. People's tokens cost more time and memory. To test those, add --people."
 	noteRefreshes        = "Your load includes %s refreshes per second for the active people: one each per lifetime of an access token."
+	noteOtherPrograms    = "Other programs kept this machine's processors busy, so the limit may be too low. Stop them, and run the test again."
+	noteStall            = "The failure at %s of your load does not count, because a higher load passed. A short stall can fail any step."
 	noteSizedOnNode      = "The load generator shared a machine with a node, and used up to %s of its processors."
 )
 
