@@ -238,8 +238,15 @@ const steps = {
 		await page.getByText("If one more node fails, the cluster stops").waitFor();
 		await finding.waitFor();
 
+		const banner = page.getByLabel("Serious findings");
+		const alert = banner.getByText(/The node ".*" does not answer/);
+		await visit("");
+		await banner.getByText("Keystone needs attention").click({ timeout: 90_000 });
+		await alert.waitFor({ timeout: 90_000 });
+
 		cluster.revive();
 		await page.getByText("All 3 nodes are running").waitFor();
+		expect("alerts about the node that has returned", await alert.count(), 0);
 		await finding.waitFor({ state: "detached" });
 	},
 };

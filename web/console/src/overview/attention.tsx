@@ -2,11 +2,14 @@ import { useQuery } from "@tanstack/react-query";
 import { TriangleAlert } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { base } from "../api/base";
-import { call, must } from "../api/client";
+import { api, call, must, type Schemas } from "../api/client";
 import { counted, exactly } from "../ui/time";
 
 // From this difference on, in milliseconds, the codes of authenticator apps fail.
 const clockTolerance = 60_000;
+
+// A node repeats its checks after at most two minutes, so an alert can outlive its cause by that much. This is a little longer.
+const alertDelay = 150_000;
 
 async function ask() {
 	const sent = Date.now();
@@ -15,6 +18,22 @@ async function ask() {
 	// The node read its clock between the two moments, so a slow answer is no difference.
 	const clocksDiffer = Date.parse(time) < sent - clockTolerance || Date.parse(time) > received + clockTolerance;
 	return { alerts, time, clocksDiffer, browserTime: new Date(received).toISOString() };
+}
+
+// isOutdated tells whether the cluster's status shows that the cause of an alert is gone.
+function isOutdated(alert: Schemas["Alert"], { nodes }: Schemas["Cluster"], now: string): boolean {
+	const running = (name?: string) => nodes.find((node) => node.name === name && node.state === "alive");
+	switch (alert.code) {
+		case "node_down": {
+			// A node that has been running for longer may answer here, and still be cut off from the node that reports it.
+			const started = running(alert.node)?.started_at;
+			return !!started && Date.parse(now) - Date.parse(started) < alertDelay;
+		}
+		case "no_leader":
+			return alert.reported_by.every((name) => running(name)?.has_lease);
+		default:
+			return false;
+	}
 }
 
 // Attention shows the serious findings of all nodes above every screen. It also compares clocks, because nodes without a time server
@@ -27,11 +46,15 @@ export function Attention() {
 		refetchInterval: ({ state }) => (state.data?.alerts.length ? 5000 : 60_000),
 		retry: false,
 	});
+	const aboutNodes = data?.alerts.some(({ code }) => code === "node_down" || code === "no_leader") ?? false;
+	const status = api.useQuery("get", "/api/v1/admin/cluster", {}, { refetchInterval: 5000, enabled: aboutNodes });
 	const [open, setOpen] = useState(false);
 	if (!data) {
 		return null;
 	}
-	const { alerts, time, clocksDiffer, browserTime } = data;
+
+	const { time, clocksDiffer, browserTime } = data;
+	const alerts = data.alerts.filter((alert) => !(status.isSuccess && isOutdated(alert, status.data, time)));
 	return (
 		<>
 			{alerts.length > 0 && (
