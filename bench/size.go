@@ -269,9 +269,19 @@ func (d Demand) whyMissed(o Operation, rate float64) string {
 	case !d.MaxErrors.allows(o) || o.Requests == 0:
 		return o.describeLoss()
 	case o.Latency.P99 > limit.Microseconds():
-		return fmt.Sprintf("the p99 latency of %s was %s, above the limit of %s", o.Name, Microseconds(float64(o.Latency.P99)), Microseconds(float64(limit.Microseconds())))
+		return describeSlowness(o, limit)
 	case float64(o.Late) > max(underWay, (1-keepingUp)*float64(o.due())):
 		return fmt.Sprintf("%s reached only %s of %s per second", o.Name, perSecond(o.PerSecond), perSecond(rate))
 	}
 	return ""
+}
+
+// describeSlowness leaves out a latency that would be rounded to its limit.
+func describeSlowness(o Operation, limit time.Duration) string {
+	measured := Microseconds(float64(o.Latency.P99))
+	allowed := Microseconds(float64(limit.Microseconds()))
+	if measured == allowed {
+		return fmt.Sprintf("the p99 latency of %s was just above the limit of %s", o.Name, allowed)
+	}
+	return fmt.Sprintf("the p99 latency of %s was %s, above the limit of %s", o.Name, measured, allowed)
 }

@@ -204,6 +204,17 @@ func TestBottleneck(t *testing.T) {
 	}
 }
 
+func TestDescribeSlowness(t *testing.T) {
+	for p99, want := range map[int64]string{
+		250_200: "the p99 latency of refresh was just above the limit of 250 ms",
+		280_000: "the p99 latency of refresh was 280 ms, above the limit of 250 ms",
+	} {
+		if got := describeSlowness(Operation{Name: opRefresh, Latency: Latency{P99: p99}}, 250*time.Millisecond); got != want {
+			t.Errorf("%d µs: %s", p99, got)
+		}
+	}
+}
+
 func TestWhatMissesADemand(t *testing.T) {
 	d := Demand{MaxP99: 100 * time.Millisecond, MaxLoginP99: 2 * time.Second, MaxErrors: ErrorLimit{Percent: 1}}
 	f := func(o Operation, want bool) {
