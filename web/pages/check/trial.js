@@ -240,7 +240,6 @@ const steps = {
 
 		const banner = page.getByLabel("Serious findings");
 		const alert = banner.getByText(/The node ".*" does not answer/);
-		await visit("");
 		await banner.getByText("Keystone needs attention").click({ timeout: 90_000 });
 		await alert.waitFor({ timeout: 90_000 });
 

@@ -1,3 +1,4 @@
+import { useQueryClient } from "@tanstack/react-query";
 import { useEffect, useRef } from "react";
 import { Link } from "wouter";
 import { base } from "../api/base";
@@ -70,10 +71,12 @@ const places: Record<string, [label: string, path: string]> = {
 
 const signs = { critical: <Badge tone="bad">Critical</Badge>, warning: <Badge tone="warn">Warning</Badge>, next: <Badge tone="accent">Next step</Badge> };
 
-// useFindings asks once a minute, and whenever the cluster's health changes, so that the two don't contradict each other.
+// useFindings asks once a minute, and whenever the cluster's health changes, so that the two don't contradict each other. It refreshes
+// the banner of serious findings too.
 function useFindings() {
 	const query = api.useQuery("get", "/api/v1/admin/doctor", {}, { refetchInterval: 60_000 });
 	const { refetch } = query;
+	const queries = useQueryClient();
 
 	const { data: status } = useCluster();
 	const health = status && verdict(status).text;
@@ -81,9 +84,10 @@ function useFindings() {
 	useEffect(() => {
 		if (lastHealth.current && lastHealth.current !== health) {
 			void refetch();
+			void queries.invalidateQueries({ queryKey: ["attention"] });
 		}
 		lastHealth.current = health;
-	}, [health, refetch]);
+	}, [health, refetch, queries]);
 
 	return query;
 }
