@@ -177,7 +177,7 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 	}
 
 	err = f.finishFeed(ctx)
-	if err == nil && d.changed+d.removed > 0 {
+	if err == nil && a.begin.Parts > 0 {
 		// The leader's job may have made the last step, which the store shows before token checks do. An empty step
 		// waits until token checks see it too.
 		_, err = f.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.AdvanceFeed{})
