@@ -48,7 +48,8 @@ type Frame struct {
 	FeedDeadline time.Time
 	FeedExpired  bool
 
-	Sharing Sharing
+	Sharing       Sharing
+	SharedCookies SharedCookies
 }
 
 // Form holds the target of a form and its hidden fields.

@@ -11,7 +11,6 @@ type Sharing struct {
 	Shared       bool
 	Turn         string // these forms send it back
 	LocalPasskey bool   // a passkey was refused because it is stored on this computer
-	Mark         string // the administrator's mark, of which pages.js keeps a copy for document.cookie
 
 	// While somebody is signed in on a shared computer:
 
@@ -31,10 +30,17 @@ type Sharing struct {
 	HandOver string   // the address that switches person
 }
 
+// SharedCookies are texts for document.cookie, with which pages.js restores what an interrupted sign-out has deleted.
+type SharedCookies struct {
+	Mark string // the administrator's mark, if the browser has it
+	Tick string // selects "This is a shared computer"; only for a browser that may have lost its cookies
+}
+
 // SharedComputer lets an administrator mark the browser as shared. It sends mark=on or mark=off.
 type SharedComputer struct {
 	Form        Form
 	Marked      bool
+	Mark        string // the cookie that mark=on sets; see SharedCookies
 	IdleMinutes int
 }
 

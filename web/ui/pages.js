@@ -41,21 +41,36 @@ sharedBox?.addEventListener("change", () => {
 	}
 });
 
-// A sign-out on a shared computer deletes all cookies, and a second request puts the administrator's mark back. If that
-// request never arrives, the next page restores the mark from a copy.
+// A sign-out on a shared computer deletes all cookies, and a second request says again that the computer is shared. If
+// that request never arrives, the next page restores the cookie from local storage.
 function keepSharedMark(key) {
+	const markButton = document.getElementById("shared-mark");
+	markButton?.addEventListener("click", () => localStorage.setItem(key, markButton.dataset.mark));
+	document.getElementById("shared-unmark")?.addEventListener("click", () => localStorage.removeItem(key));
+
 	const { mark } = document.body.dataset;
 	if (mark) {
 		localStorage.setItem(key, mark);
-		document.getElementById("shared-unmark")?.addEventListener("click", () => localStorage.removeItem(key));
 	} else if (localStorage.getItem(key)) {
-		restoreSharedMark(localStorage.getItem(key));
+		restoreSharedCookie(localStorage.getItem(key));
 	}
 }
 
-function restoreSharedMark(mark) {
+function keepSharedTick(key) {
+	if (sharedBox) {
+		addEventListener("formdata", () => localStorage.setItem(key, sharedBox.checked));
+	}
+	document.getElementById("shared-unmark")?.addEventListener("click", () => localStorage.removeItem(key));
+
+	const { tick } = document.body.dataset;
+	if (tick && localStorage.getItem(key) === "true") {
+		restoreSharedCookie(tick);
+	}
+}
+
+function restoreSharedCookie(cookie) {
 	const before = document.cookie;
-	document.cookie = mark;
+	document.cookie = cookie;
 
 	const restored = document.cookie !== before; // a browser that refuses cookies must not load the page forever
 	if (restored && sharedBox) {
@@ -66,8 +81,9 @@ function restoreSharedMark(mark) {
 try {
 	const basePath = new URL("..", document.currentScript.src).pathname; // several clusters may have one host name
 	keepSharedMark(`keystone-shared ${basePath}`);
+	keepSharedTick(`keystone-shared-ticked ${basePath}`);
 } catch {
-	// Storage is turned off, so the cookie is the only mark.
+	// Storage is turned off, so only the cookies say that the computer is shared.
 }
 
 // copyText tells whether it succeeded. If not, the element stays selected, so that people can copy it themselves.

@@ -4,14 +4,13 @@ import (
 	"context"
 	"crypto/rand"
 	"net/http"
-	"strings"
 
 	"github.com/keystone-auth/keystone/internal/protocol/signin"
 )
 
 // A sign-out on a shared computer ends with Clear-Site-Data, which signs the person out of the applications in Keystone's domain.
 // Browsers also delete the cookies that come with that header, so a second request puts Keystone's own cookies back.
-// That request is lost if the person presses Back or the link fails, so pages.js keeps a copy of the mark.
+// For a browser that never sends that request, see lostcookies.go.
 
 // fieldCleared holds a signin.Clearing.
 const fieldCleared = "cleared"
@@ -79,14 +78,4 @@ func (s *Site) restoreCookies(ctx context.Context, q *Request) (_ *Reply, err er
 	s.changeCookie(q, cookieHandover, s.SignIn.SealHandover(c.Handover), 0)
 	q.cleared = true
 	return s.finishSignOut(ctx, q, reply, signin.Farewell{Logout: c.Logout, Partial: c.Partial})
-}
-
-// markForScript returns the mark as a cookie that a script can set, or "" if the browser has none.
-func (s *Site) markForScript(q *Request) string {
-	if s.cookie(q, cookieMarked) == "" {
-		return ""
-	}
-
-	header := s.ownCookie(cookieMarked, "1", markSeconds).Header()
-	return strings.Replace(header, "; HttpOnly", "", 1)
 }

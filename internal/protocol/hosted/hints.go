@@ -48,15 +48,20 @@ func (s *Site) hintedProvider(q *Request, p signin.Progress) (iam.Provider, bool
 func (s *Site) followProviderHint(
 	ctx context.Context, q *Request, p iam.Provider, r signin.Request, b *iam.Browser,
 ) (*Reply, error) {
+	// The way back and the page for a failure need the request as the sign-in page would have it.
+	sealed := s.SignIn.Seal(r, s.visit(q))
+	q.Query = url.Values{fieldRequest: {sealed}}
+	q.client = r.Grant.Client
+
+	if s.needsPageBeforeProvider(q) {
+		return s.showPageBeforeProvider(ctx, q, p, [][2]string{{fieldRequest, sealed}, {fieldHinted, "1"}})
+	}
+
 	settle, err := q.Count(ProviderTrips)
 	if err != nil {
 		return nil, err
 	}
 	settle(nil)
-
-	// The way back and the page for a failure need the request as the sign-in page would have it.
-	q.Query = url.Values{fieldRequest: {s.SignIn.Seal(r, s.visit(q))}}
-	q.client = r.Grant.Client
 
 	return s.depart(ctx, q, p, signin.Away{Request: &r, Hinted: true}, b, needsFreshTrip(r, b))
 }

@@ -22,6 +22,8 @@ const (
 	fieldUnlink = "unlink"
 	// fieldAnswer carries the sealed answer that a provider has posted; see fetchCookies.
 	fieldAnswer = "answered"
+	// fieldHinted says that the application has chosen the provider, and not the person.
+	fieldHinted = "hinted"
 )
 
 // Leave sends somebody to an identity provider. Only forms of this site can do that; for links, see Start and followProviderHint.
@@ -41,7 +43,7 @@ func (s *Site) Leave(ctx context.Context, q *Request) (*Reply, error) {
 		return nil, err
 	}
 
-	away := signin.Away{Next: q.value(fieldNext)}
+	away := signin.Away{Next: q.value(fieldNext), Hinted: q.Form.Has(fieldHinted)}
 	if hasRequest {
 		away.Request = &r
 	}

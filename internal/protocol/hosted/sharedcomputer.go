@@ -126,20 +126,17 @@ func (s *Site) noteSignedIn(q *Request, reply *Reply, b *iam.Browser) {
 // frameSharing tells the page whether the computer is shared, and extends the Content-Security-Policy to allow what the
 // page then loads.
 func (s *Site) frameSharing(q *Request, r *Reply, p pages.Page, f *pages.Frame) error {
+	f.SharedCookies = s.cookiesToRestore(q)
 	if _, passesThrough := p.(pages.FormPost); passesThrough {
 		return nil
 	}
 
-	if s.cookie(q, cookieMarked) != "" && s.cookie(q, cookieTurn) == "" { // pages.js has restored only the mark
-		s.changeCookie(q, cookieTurn, rand.Text(), turnSeconds)
-	}
-
+	s.beginTurnAfterLoss(q)
 	f.Sharing = pages.Sharing{
 		Offered:      s.cookie(q, cookieMarked) == "" && q.sharedSession == nil && s.SignIn.KnowsSharedComputers(),
 		Shared:       s.isShared(q),
 		Turn:         s.cookie(q, cookieTurn),
 		LocalPasskey: q.localPasskey,
-		Mark:         s.markForScript(q),
 	}
 	if b := q.sharedSession; b != nil {
 		f.Sharing.Script = SharedScript(b)
@@ -192,6 +189,7 @@ func (s *Site) MarkSharedComputer(ctx context.Context, q *Request, b *iam.Browse
 		return s.show(q, new(Reply), http.StatusOK, pages.SharedComputer{
 			Form:        pages.Form{Action: PathSharedComputer},
 			Marked:      s.cookie(q, cookieMarked) != "",
+			Mark:        s.markForScript(),
 			IdleMinutes: int(idle / time.Minute),
 		})
 	}

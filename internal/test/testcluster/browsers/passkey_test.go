@@ -23,8 +23,14 @@ import (
 // front is a site whose requests go to another node each time. It returns its address.
 func front(t *testing.T, change ...func(*node.Config)) (string, *testcluster.Cluster) {
 	t.Helper()
+	return frontBehind(t, func(proxy http.Handler) http.Handler { return proxy }, change...)
+}
+
+// frontBehind is front with a handler that sees each request first.
+func frontBehind(t *testing.T, wrap func(http.Handler) http.Handler, change ...func(*node.Config)) (string, *testcluster.Cluster) {
+	t.Helper()
 	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "keystone" }}
-	server := httptest.NewUnstartedServer(proxy)
+	server := httptest.NewUnstartedServer(wrap(proxy))
 	at, err := url.Parse("http://" + server.Listener.Addr().String())
 	if err != nil {
 		t.Fatal(err)

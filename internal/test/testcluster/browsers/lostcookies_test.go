@@ -1,0 +1,133 @@
+package browsers_test
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/test/testbrowser"
+	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/wire/outbound"
+)
+
+// interruptedSite is a site on which no sign-out of a shared computer gets to its last request.
+type interruptedSite struct {
+	address  string
+	provider string // another Keystone, in which ada has her account
+}
+
+// TestInterruptedSignOut has the next person open a link that leads straight to the provider, where ada is still signed in.
+func TestInterruptedSignOut(t *testing.T) {
+	testcluster.InParallel(t)
+	s := startInterruptedSite(t)
+	b := testbrowser.NewChromium(t)
+	callback := s.address + "/health"
+	links := []string{
+		s.address + "/login/with/acme",
+		s.address + "/oauth2/authorize?response_type=code&scope=openid&client_id=shop&kc_idp_hint=acme" +
+			"&code_challenge_method=S256&code_challenge=" + strings.Repeat("A", 43) +
+			"&redirect_uri=" + url.QueryEscape(callback),
+	}
+
+	signInAs(b.Open(links[0]).Arrives(s.provider), "ada").Arrives(s.address + "/account")
+
+	// A private browser without cookies needs no password, because the provider knows it.
+	b.Forget().Open(links[1]).Arrives(callback + "?code=")
+
+	asksAtEachLink := func() {
+		t.Helper()
+		b.Shows("#lost")
+		for _, link := range links {
+			b.Open(link).Arrives(s.provider).Shows("#password")
+			b.Open(s.address + "/health").Forget()
+		}
+	}
+
+	// Somebody selects "This is a shared computer".
+	signInAs(b.Forget().Open(s.address+"/login").Click("#shared"), "chief").Click("#switch-person")
+	asksAtEachLink()
+
+	// The next person clears the box. The provider must still ask, and the box does not come back.
+	b.Open(s.address + "/login").Shows("[name=turn] ~ * #shared:checked").Click("#shared")
+	b.Click("#provider-acme").Arrives(s.provider).Shows("#password")
+	b.Open(s.address + "/health").Forget().Open(s.address + "/account/shared-computer").Shows("#shared:not(:checked)")
+
+	// The sign-out that sets the administrator's mark is itself interrupted.
+	signInAs(b, "chief").Click("#shared-mark")
+	asksAtEachLink()
+	b.Open(s.address + "/login").Shows("#shared-notice")
+}
+
+func signInAs(b *testbrowser.Chromium, name string) *testbrowser.Chromium {
+	return b.Type("#username", name).Type("#password", testcluster.Password).Click("#login-submit")
+}
+
+// loseLastRequest keeps the request that restores the cookies from reaching Keystone.
+func loseLastRequest(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("cleared") {
+			_, _ = w.Write([]byte(`<!DOCTYPE html><p id="lost">The connection is lost.</p>`))
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func startInterruptedSite(t *testing.T) (s interruptedSite) {
+	t.Helper()
+	local, err := outbound.ParseRule("127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	address, site := frontBehind(t, loseLastRequest, func(c *node.Config) { c.Outbound.Allow = []outbound.Rule{local} })
+	s = interruptedSite{address: address, provider: "http://" + testcluster.FreeAddress(t)}
+	site.CreateUser("chief", "admin")
+	registerFirstParty(t, site, "shop", s.address+"/health")
+
+	provider := testcluster.StartWith(t, 1, func(c *node.Config) {
+		c.HTTP = strings.TrimPrefix(s.provider, "http://")
+		c.Settings.URL = s.provider
+	})
+	ada := api.CreateUserRequest{Username: "ada", Email: "ada@example.org", Password: testcluster.Password, IsVerified: true}
+	if _, err := provider.Nodes[0].Operator().CreateUser(t.Context(), ada); err != nil {
+		t.Fatal(err)
+	}
+
+	clientSecret := registerFirstParty(t, provider, "site", s.address+"/login/with/acme/callback")
+	_, err = site.Leader().Operator().CreateProvider(t.Context(), api.ProviderRequest{
+		Kind:   "oidc",
+		Issuer: s.provider,
+		ProviderSettings: api.ProviderSettings{
+			Name:         api.To("acme"),
+			Title:        api.To("Acme"),
+			ClientID:     api.To("site"),
+			ClientSecret: api.To(clientSecret),
+			SignUp:       api.To(true),
+			TrustEmail:   api.To(true),
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	site.WaitAgreed()
+	return s
+}
+
+// registerFirstParty registers an application that needs no consent, and returns its secret.
+func registerFirstParty(t *testing.T, c *testcluster.Cluster, name, callback string) string {
+	t.Helper()
+	made, err := c.Leader().Operator().CreateClient(t.Context(), api.CreateClientRequest{
+		ClientID: name,
+		Name:     name,
+		SignIn:   api.SignIn{RedirectURIs: []string{callback}, FirstParty: new(true)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return made.ClientSecret
+}
