@@ -87,8 +87,11 @@ func TestSizeNotesDisturbances(t *testing.T) {
 	}{
 		"the load fills the machine": {[]Step{passed(0.25, 0.3), passed(0.5, 0.92), passed(1, 1), failed(2)}, nil},
 		"other programs fill it":     {[]Step{passed(0.25, 1), passed(1, 1), failed(2)}, []string{noteOtherPrograms}},
-		"a stall":                    {[]Step{failed(0.25), passed(1, 0.5), failed(2)}, []string{fmt.Sprintf(noteStall, percent(0.25))}},
-		"a stall that was repeated":  {[]Step{failed(0.25), passed(0.25, 0.1), passed(1, 0.5)}, nil},
+		"a stall": {
+			[]Step{failed(0.25), passed(1, 0.5), failed(2)},
+			[]string{fmt.Sprintf(noteStall, percent(0.25))},
+		},
+		"a stall that was repeated": {[]Step{failed(0.25), passed(0.25, 0.1), passed(1, 0.5)}, nil},
 	} {
 		r := Report{Targets: []string{"a", "b", "c"}}
 		r.conclude(Demand{Refreshes: 20}, c.steps, runningNodes(3))
@@ -209,7 +212,8 @@ func TestDescribeSlowness(t *testing.T) {
 		250_200: "the p99 latency of refresh was just above the limit of 250 ms",
 		280_000: "the p99 latency of refresh was 280 ms, above the limit of 250 ms",
 	} {
-		if got := describeSlowness(Operation{Name: opRefresh, Latency: Latency{P99: p99}}, 250*time.Millisecond); got != want {
+		refresh := Operation{Name: opRefresh, Latency: Latency{P99: p99}}
+		if got := describeSlowness(refresh, 250*time.Millisecond); got != want {
 			t.Errorf("%d µs: %s", p99, got)
 		}
 	}

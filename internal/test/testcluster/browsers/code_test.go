@@ -101,7 +101,8 @@ func TestLaggingNodePublishesANewKey(t *testing.T) {
 	c.WaitAgreed()
 
 	holdBack(slow)
-	if _, err := leader.Operator().CreateUser(t.Context(), api.CreateUserRequest{Username: "bob", Email: "bob@example.org", Password: testcluster.Password}); err != nil {
+	bob := api.CreateUserRequest{Username: "bob", Email: "bob@example.org", Password: testcluster.Password}
+	if _, err := leader.Operator().CreateUser(t.Context(), bob); err != nil {
 		t.Fatal(err)
 	}
 
