@@ -32,8 +32,9 @@ type Sharing struct {
 
 // SharedCookies are texts for document.cookie, with which pages.js restores what an interrupted sign-out has deleted.
 type SharedCookies struct {
-	Mark string // the administrator's mark, if the browser has it
-	Tick string // selects "This is a shared computer"; only for a browser that may have lost its cookies
+	Mark      string // the administrator's mark, if the browser has it
+	Tick      string // selects "This is a shared computer"
+	MayBeLost bool   // no cookie says what kind of computer this is
 }
 
 // SharedComputer lets an administrator mark the browser as shared. It sends mark=on or mark=off.

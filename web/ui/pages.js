@@ -54,17 +54,39 @@ function keepSharedMark(key) {
 	} else if (localStorage.getItem(key)) {
 		restoreSharedCookie(localStorage.getItem(key));
 	}
+
+	beforeEachPost(() => {
+		if (localStorage.getItem(key)) {
+			document.cookie = localStorage.getItem(key);
+		}
+	});
 }
 
 function keepSharedTick(key) {
-	if (sharedBox) {
-		addEventListener("formdata", () => localStorage.setItem(key, sharedBox.checked));
-	}
+	const wasTicked = () => localStorage.getItem(key) === "true";
 	document.getElementById("shared-unmark")?.addEventListener("click", () => localStorage.removeItem(key));
 
-	const { tick } = document.body.dataset;
-	if (tick && localStorage.getItem(key) === "true") {
+	const { mark, tick } = document.body.dataset;
+	if (document.body.hasAttribute("data-shared") && !mark) {
+		localStorage.setItem(key, true);
+	} else if (document.body.hasAttribute("data-cookies-may-be-lost") && wasTicked()) {
 		restoreSharedCookie(tick);
+	}
+
+	if (sharedBox) {
+		beforeEachPost(() => {
+			if (wasTicked() && !sharedBox.checked) {
+				document.cookie = tick; // tells Keystone that the computer was shared until now
+			}
+			localStorage.setItem(key, sharedBox.checked);
+		});
+	}
+}
+
+// beforeEachPost is for a tab that was already open when the cookies were lost.
+function beforeEachPost(prepare) {
+	for (const form of document.querySelectorAll("form[method=post]")) {
+		form.addEventListener("formdata", prepare);
 	}
 }
 

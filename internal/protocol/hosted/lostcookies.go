@@ -42,12 +42,13 @@ func (s *Site) beginTurnAfterLoss(q *Request) {
 }
 
 // cookiesToRestore returns what pages.js needs to keep this browser shared.
-func (s *Site) cookiesToRestore(q *Request) (cookies pages.SharedCookies) {
-	switch {
-	case s.cookie(q, cookieMarked) != "":
+func (s *Site) cookiesToRestore(q *Request) pages.SharedCookies {
+	cookies := pages.SharedCookies{
+		Tick:      s.cookieForScript(cookieTicked, restoredTick, 0),
+		MayBeLost: s.mayHaveLostCookies(q),
+	}
+	if s.cookie(q, cookieMarked) != "" {
 		cookies.Mark = s.markForScript()
-	case s.mayHaveLostCookies(q):
-		cookies.Tick = s.cookieForScript(cookieTicked, restoredTick, 0)
 	}
 	return cookies
 }

@@ -131,7 +131,6 @@ func (s *Site) frameSharing(q *Request, r *Reply, p pages.Page, f *pages.Frame) 
 		return nil
 	}
 
-	s.beginTurnAfterLoss(q)
 	f.Sharing = pages.Sharing{
 		Offered:      s.cookie(q, cookieMarked) == "" && q.sharedSession == nil && s.SignIn.KnowsSharedComputers(),
 		Shared:       s.isShared(q),

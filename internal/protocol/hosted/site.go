@@ -277,6 +277,7 @@ func (s *Site) Own(h Handler) Handler {
 			}
 		}
 
+		s.beginTurnAfterLoss(q)
 		s.readSharedChoice(q)
 		s.refuseLocalPasskey(q)
 		return h(ctx, q)

@@ -53,12 +53,21 @@ func TestInterruptedSignOut(t *testing.T) {
 	// The next person clears the box. The provider must still ask, and the box does not come back.
 	b.Open(s.address + "/login").Shows("[name=turn] ~ * #shared:checked").Click("#shared")
 	b.Click("#provider-acme").Arrives(s.provider).Shows("#password")
-	b.Open(s.address + "/health").Forget().Open(s.address + "/account/shared-computer").Shows("#shared:not(:checked)")
+	b.Open(s.address + "/health").Forget().Open(s.address + "/login").Shows("#shared:not(:checked)")
+
+	// A start page selects the box, and nobody sends its form.
+	b.Open(s.address + "/login?shared=1").Forget().Open(links[0]).Arrives(s.provider).Shows("#password")
+
+	// The sign-in page is older than the loss of the cookies, and its box is clear.
+	b.Open(s.address + "/login").Click("#shared").Forget()
+	b.Click("#provider-acme").Arrives(s.provider).Shows("#password")
+	b.Open(s.address + "/health").Forget().Open(s.address + "/account/shared-computer")
 
 	// The sign-out that sets the administrator's mark is itself interrupted.
 	signInAs(b, "chief").Click("#shared-mark")
 	asksAtEachLink()
-	b.Open(s.address + "/login").Shows("#shared-notice")
+	b.Open(s.address + "/login").Shows("#shared-notice").Forget()
+	b.Click("#provider-acme").Arrives(s.provider).Shows("#password")
 }
 
 func signInAs(b *testbrowser.Chromium, name string) *testbrowser.Chromium {
