@@ -19,7 +19,12 @@ const restoredTick = "restored"
 
 // mayHaveLostCookies tells whether no cookie says what kind of computer this is.
 func (s *Site) mayHaveLostCookies(q *Request) bool {
-	return !s.isShared(q) && s.cookie(q, cookieTurn) == "" && s.cookie(q, cookieReturning) == ""
+	return !s.isShared(q) && s.showsNoEarlierSignIn(q)
+}
+
+// showsNoEarlierSignIn tells whether the browser lacks both cookies of which noteSignedIn always leaves one.
+func (s *Site) showsNoEarlierSignIn(q *Request) bool {
+	return s.cookie(q, cookieTurn) == "" && s.cookie(q, cookieReturning) == ""
 }
 
 // cookieForScript returns a cookie in the form that document.cookie accepts.
@@ -36,7 +41,7 @@ func (s *Site) markForScript() string {
 // beginTurnAfterLoss gives a new turn to a browser in which pages.js has restored the mark or the checkbox.
 func (s *Site) beginTurnAfterLoss(q *Request) {
 	restored := s.cookie(q, cookieMarked) != "" || s.cookie(q, cookieTicked) == restoredTick
-	if restored && s.cookie(q, cookieTurn) == "" {
+	if restored && s.showsNoEarlierSignIn(q) {
 		s.changeCookie(q, cookieTurn, rand.Text(), turnSeconds)
 	}
 }

@@ -237,6 +237,13 @@ func (b *Chromium) Forget() *Chromium {
 	return b
 }
 
+// Drop removes one cookie of the page's site.
+func (b *Chromium) Drop(cookie string) *Chromium {
+	b.Helper()
+	b.call(http.MethodDelete, "/cookie/"+cookie, nil, nil)
+	return b
+}
+
 // Cookie is the value of a cookie of the page's site.
 func (b *Chromium) Cookie(name string) string {
 	b.Helper()

@@ -37,6 +37,11 @@ func TestInterruptedSignOut(t *testing.T) {
 	// A private browser without cookies needs no password, because the provider knows it.
 	b.Forget().Open(links[1]).Arrives(callback + "?code=")
 
+	// Somebody tries the box, and the browser later drops its cookie. A private sign-in still works at the first attempt.
+	b.Open(s.address + "/logout").Click("#logout-confirm").Shows("#logout-login")
+	b.Open(s.address + "/login?shared=1").Drop("keystone-shared-ticked").Open(s.address + "/login")
+	signInAs(b, "chief").Arrives(s.address + "/account")
+
 	asksAtEachLink := func() {
 		t.Helper()
 		b.Shows("#lost")
