@@ -97,7 +97,7 @@ func recordCopiedBackup(cmd *cobra.Command, meta backup.Meta, folder string) {
 	isInFolder := safekeeping.HasAny(status.KitSums, found) || (len(status.KitSums) == 0 && len(found) > 0)
 	switch {
 	case status.KitCreatedAt.IsZero() || status.KitOutdated != "":
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning: you have no current recovery kit to restore this backup with. Create one:")
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: you need a current recovery kit to restore this backup, and none has left the machines. Create one:")
 	case folder != streamName && !isInFolder:
 		fmt.Fprintf(cmd.ErrOrStderr(), "note: %s has no current recovery kit. Unless you keep the kit in another place, create one there:\n", folder)
 	default:

@@ -85,7 +85,13 @@ function RecoveryKit() {
 						<p>
 							To restore the cluster on new machines, you need a backup and the recovery kit. To create a kit, run <code>keystone recovery-kit create FILE</code> on a node.
 						</p>
-						<p>Kit created: {created ? <Time at={created} /> : "never"}</p>
+						{created ? (
+							<p>
+								Kit created: <Time at={created} />
+							</p>
+						) : (
+							<p>No kit is known to have left the machines. A kit on a node's own disk doesn't count, because it would be lost with that node.</p>
+						)}
 						{outdated && <Note tone="warn">Create a new kit, because {outdated}.</Note>}
 						<p>Current backup copied off the machines: {copied ? <Time at={copied} /> : "never"}</p>
 						{daily && <p>This node keeps daily backups in {daily}.</p>}
