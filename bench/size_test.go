@@ -101,6 +101,19 @@ func TestSizeNotesDisturbances(t *testing.T) {
 	}
 }
 
+func TestSizePageMentionsARepeatedStep(t *testing.T) {
+	for want, steps := range map[bool][]Step{
+		false: {{Factor: 1}, {Factor: 2}},
+		true:  {{Factor: 1}, {Factor: 2}, {Factor: 2}},
+	} {
+		var page markup
+		(&Sizing{Steps: steps}).write(&page)
+		if strings.Contains(page.String(), "the second try") != want {
+			t.Errorf("%d steps:\n%s", len(steps), page.String())
+		}
+	}
+}
+
 func TestLostNodeIsNoVerdictOnCapacity(t *testing.T) {
 	for lostAt, want := range map[float64]string{0.25: "unknown: node failure", 4: Enough} {
 		steps := climb(t.Context(), minFactor, 8, func(factor float64) Step {

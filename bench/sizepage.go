@@ -25,6 +25,17 @@ func (z *Sizing) Table() (header []string, rows [][]string) {
 	return append(header, "errors", "result"), rows
 }
 
+// explainTable says why the table of steps can differ from the verdict, and from the list of errors.
+func (z *Sizing) explainTable() string {
+	text := "The verdict names the rates that were sent. This table counts the answers that arrived before each step ended, " +
+		"so the rate of a slow operation can be a little lower."
+	if len(z.ByLoad()) < len(z.Steps) {
+		text += " A failed step was repeated, to rule out a short stall. The table shows the second try. " +
+			"Any list of errors below covers both tries."
+	}
+	return text
+}
+
 func (z *Sizing) chart() Chart {
 	c := Chart{
 		Title:  "Latency against load",
@@ -97,5 +108,7 @@ func (z *Sizing) write(m *markup) {
 		m.put("</tr>\n")
 	}
 
-	m.put("</tbody></table></div>\n<h2>Method</h2>\n")
+	m.put("</tbody></table></div>\n")
+	m.put("<p class=\"soft\">%s</p>\n", z.explainTable())
+	m.put("<h2>Method</h2>\n")
 }
