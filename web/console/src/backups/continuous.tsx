@@ -34,7 +34,7 @@ export function ContinuousBackup() {
 					<p>This node can't confirm a covered period. The first full backup has not arrived, or the node can't read the database.</p>
 				)}
 				<p>
-					To get a backup file for any covered moment, run <code>keystone backup extract FILE</code> with the recovery kit.
+					To get a backup file, run <code>keystone backup extract FILE</code> with the recovery kit. For an earlier moment, add <code>--until TIME</code>.
 				</p>
 			</div>
 		</section>
