@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/notify/mail"
@@ -158,13 +159,28 @@ func (o *outbox) told(t testing.TB, to, subject string) {
 	})
 }
 
+// unsentMail notices when a request for an email has found nobody to write to; see login.Service.ChangeNothing.
+type unsentMail struct {
+	fsm.Proposer
+	noticed atomic.Bool
+}
+
+func (u *unsentMail) Propose(ctx context.Context, origin fsm.Origin, command fsm.Command) (fsm.Result, error) {
+	if _, changesNothing := command.(*fsm.Expire); changesNothing {
+		u.noticed.Store(true)
+	}
+	return u.Proposer.Propose(ctx, origin, command)
+}
+
 // TestStolenTokenIsNoAccount: another e-mail address is another way to a new password. So it takes more than a token,
 // and the present address stays until the new one is proven.
 func TestStolenTokenIsNoAccount(t *testing.T) {
 	outbox, mail := withMail(t)
 	var later atomic.Int64 // than the login
+	var unsent unsentMail
 	s := newStack(t, mail, func(c *httpapi.Config) {
 		c.Login.Now = func() iam.Time { return iam.Now().Add(time.Duration(later.Load())) }
+		unsent.Proposer, c.State.Proposer = c.State.Proposer, &unsent
 	})
 
 	const old, wanted = "Alice@example.com", "new@example.com"
@@ -194,7 +210,10 @@ func TestStolenTokenIsNoAccount(t *testing.T) {
 		return post("/users/email-verification/confirm", `{"token":"`+token+`"}`).as(s.user.AccessToken)
 	}
 
+	// The address is looked up in the background, and that must happen before it is proven.
 	s.do(s.public, post("/users/password-reset/request", `{"email":"`+wanted+`"}`))
+	testwait.Until(t, "the request for the unproven address finds nobody", unsent.noticed.Load)
+
 	s.do(s.public, post("/users/password-reset/request", `{"email":"`+old+`"}`))
 	reset := outbox.tokenTo(t, old, resetSubject, 1)
 	s.run([]scenario{
