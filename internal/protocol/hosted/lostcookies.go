@@ -66,7 +66,9 @@ func (s *Site) needsPageBeforeProvider(q *Request) bool {
 }
 
 // showPageBeforeProvider shows a page that submits the provider's form by itself.
-func (s *Site) showPageBeforeProvider(ctx context.Context, q *Request, p iam.Provider, fields [][2]string) (*Reply, error) {
+func (s *Site) showPageBeforeProvider(
+	ctx context.Context, q *Request, p iam.Provider, fields [][2]string,
+) (*Reply, error) {
 	form := &signin.Answer{
 		RedirectURI: signin.ProviderPath(p.Name),
 		FormPost:    true,

@@ -27,7 +27,9 @@ func front(t *testing.T, change ...func(*node.Config)) (string, *testcluster.Clu
 }
 
 // frontBehind is front with a handler that sees each request first.
-func frontBehind(t *testing.T, wrap func(http.Handler) http.Handler, change ...func(*node.Config)) (string, *testcluster.Cluster) {
+func frontBehind(
+	t *testing.T, wrap func(http.Handler) http.Handler, change ...func(*node.Config),
+) (string, *testcluster.Cluster) {
 	t.Helper()
 	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "keystone" }}
 	server := httptest.NewUnstartedServer(wrap(proxy))
