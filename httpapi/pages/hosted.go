@@ -57,6 +57,7 @@ func requestHead(x *engine.Exchange) (q *hosted.Request, err error) {
 		Origin:         string(h.Peek(fasthttp.HeaderOrigin)),
 		AcceptLanguage: string(h.Peek(fasthttp.HeaderAcceptLanguage)),
 		Referer:        string(h.Referer()),
+		IfNoneMatch:    string(h.Peek(fasthttp.HeaderIfNoneMatch)),
 		From:           x.Origin(),
 		Provider:       x.Param("provider"),
 	}
@@ -170,6 +171,10 @@ func write(x *engine.Exchange, r *hosted.Reply) {
 		h.Set(fasthttp.HeaderLocation, r.Location)
 	}
 
+	if r.ETag != "" {
+		writeCachedCopy(x, r.ETag)
+	}
+
 	x.Reflects(r.Index)
 	x.HTTP.SetStatusCode(r.Status)
 
@@ -181,6 +186,15 @@ func write(x *engine.Exchange, r *hosted.Reply) {
 		}
 		x.HTTP.SetBody(r.Page)
 	}
+}
+
+// writeCachedCopy describes an empty style sheet that the browser must revalidate on each page.
+func writeCachedCopy(x *engine.Exchange, etag string) {
+	h := &x.HTTP.Response.Header
+	h.SetContentType("text/css; charset=utf-8")
+	h.Set(fasthttp.HeaderETag, `"`+etag+`"`)
+	h.Set(fasthttp.HeaderCacheControl, "private, no-cache")
+	h.Set(fasthttp.HeaderVary, fasthttp.HeaderCookie) // after the Back button, browsers ignore no-cache
 }
 
 // refuse answers a refused request of a browser with a page that says why.

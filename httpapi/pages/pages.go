@@ -131,6 +131,15 @@ func (a *API) Routes() []engine.Route {
 			Refuse:      a.refuse,
 			Doc:         hidden,
 		},
+		engine.Route{
+			Method:      "GET",
+			Path:        hosted.PathCachedCopy,
+			Handle:      a.page(a.Site.CachedCopy),
+			LogDebug:    true,
+			BeforeReady: true,
+			NoLease:     true,
+			Doc:         hidden,
+		},
 	)
 }
 

@@ -370,6 +370,8 @@ type FormPost struct {
 	Form  Form
 	App   string
 	Nonce string // of the Content-Security-Policy, which must allow the script by it
+
+	WithoutScript string // an address that a browser without scripts opens by itself instead, or ""
 }
 
 // NeedsHTTPS says that browsers keep no session without HTTPS.

@@ -10,6 +10,7 @@ type Sharing struct {
 	Offered      bool // forms that sign somebody in have the checkbox, and send shared=on
 	Shared       bool
 	Turn         string // these forms send it back
+	Visit        string // or this, if there is no turn
 	LocalPasskey bool   // a passkey was refused because it is stored on this computer
 
 	// While somebody is signed in on a shared computer:
@@ -30,11 +31,12 @@ type Sharing struct {
 	HandOver string   // the address that switches person
 }
 
-// SharedCookies are texts for document.cookie, with which pages.js restores what an interrupted sign-out has deleted.
+// SharedCookies lets a page restore what an interrupted sign-out has deleted. Mark and Tick are texts for document.cookie.
 type SharedCookies struct {
-	Mark      string // the administrator's mark, if the browser has it
-	Tick      string // selects "This is a shared computer"
-	MayBeLost bool   // no cookie says what kind of computer this is
+	Mark       string // the administrator's mark, if the browser has it
+	Tick       string // selects "This is a shared computer"
+	MayBeLost  bool   // no cookie says what kind of computer this is
+	CachedCopy string // the address of a style sheet to load, or ""
 }
 
 // SharedComputer lets an administrator mark the browser as shared. It sends mark=on or mark=off.

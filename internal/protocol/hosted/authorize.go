@@ -152,7 +152,10 @@ func (s *Site) answer(ctx context.Context, q *Request, reply *Reply, app string,
 		reply.Location = a.Location()
 		return reply, nil
 	}
+	return s.showFormPost(q, reply, formPostPage(a, app))
+}
 
+func formPostPage(a *signin.Answer, app string) pages.FormPost {
 	page := pages.FormPost{
 		Nonce: rand.Text(),
 		Form:  pages.Form{Action: a.RedirectURI},
@@ -161,7 +164,10 @@ func (s *Site) answer(ctx context.Context, q *Request, reply *Reply, app string,
 	for _, p := range a.Parameters {
 		page.Form.Hidden = append(page.Form.Hidden, pages.Field{Name: p[0], Value: p[1]})
 	}
+	return page
+}
 
+func (s *Site) showFormPost(q *Request, reply *Reply, page pages.FormPost) (*Reply, error) {
 	// The nonce permits the inline script that submits the form.
 	reply.Policy = strings.Replace(policy, "script-src 'self'", "script-src 'self' 'nonce-"+page.Nonce+"'", 1)
 	return s.show(q, reply, http.StatusOK, page)

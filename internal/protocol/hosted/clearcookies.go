@@ -12,8 +12,11 @@ import (
 // Browsers also delete the cookies that come with that header, so a second request puts Keystone's own cookies back.
 // For a browser that never sends that request, see lostcookies.go.
 
-// fieldCleared holds a signin.Clearing.
-const fieldCleared = "cleared"
+// These fields hold a signin.Clearing.
+const (
+	fieldCopied  = "copied"  // the browser has cached its copy, and still has its cookies
+	fieldCleared = "cleared" // the browser has been asked to delete its cookies
+)
 
 // cookieWitness belongs to the whole domain. It survives in a browser that ignores Clear-Site-Data, as all do without TLS, or that
 // applies the header to Keystone's host alone.
@@ -27,8 +30,31 @@ func (s *Site) mustClearCookies(q *Request, l signin.Logout) bool {
 	return s.cookie(q, cookieHandover) != "" && !q.cleared && !byScript && !byProvider && s.SignIn.KnowsClearing()
 }
 
-// clearCookies has the browser delete the cookies of the domain, and come back to restoreCookies.
+// clearCookies first shows a page on which the browser caches its copy; see cachedcopy.go. That page leads on by itself.
 func (s *Site) clearCookies(ctx context.Context, q *Request, reply *Reply, f signin.Farewell) (*Reply, error) {
+	if !s.canCacheCopy(q) {
+		return s.sendClearSiteData(ctx, q, reply, f)
+	}
+
+	s.changeCookie(q, cookieCopy, copyWanted, 0)
+	sealed := s.SignIn.SealClearing(signin.Clearing{Logout: f.Logout, Partial: f.Partial})
+	page := formPostPage(s.signOutForm(fieldCopied, sealed), "")
+	if address := with(PathSignOut, fieldCopied, sealed); len(address) <= maxLocation {
+		page.WithoutScript = s.SignIn.Issuer() + address
+	}
+	return s.showFormPost(q, reply, page)
+}
+
+// clearAfterCopy continues a sign-out after the page that clearCookies shows.
+func (s *Site) clearAfterCopy(ctx context.Context, q *Request, c signin.Clearing) (*Reply, error) {
+	if s.cookie(q, cookieBrowser) != "" || !s.mustClearCookies(q, c.Logout) { // a link must not sign somebody else out
+		return redirect(PathLogin), nil
+	}
+	return s.sendClearSiteData(ctx, q, new(Reply), signin.Farewell{Logout: c.Logout, Partial: c.Partial})
+}
+
+// sendClearSiteData has the browser delete the cookies of the domain, and come back to restoreCookies.
+func (s *Site) sendClearSiteData(ctx context.Context, q *Request, reply *Reply, f signin.Farewell) (*Reply, error) {
 	handover, _ := s.SignIn.OpenHandover(s.cookie(q, cookieHandover))
 	sealed := s.SignIn.SealClearing(signin.Clearing{
 		Marked:   s.cookie(q, cookieMarked) != "",
@@ -44,13 +70,15 @@ func (s *Site) clearCookies(ctx context.Context, q *Request, reply *Reply, f sig
 		reply.Status, reply.Location = http.StatusSeeOther, address
 		return reply, nil
 	}
+	return s.answer(ctx, q, reply, "", s.signOutForm(fieldCleared, sealed))
+}
 
-	form := &signin.Answer{
+func (s *Site) signOutForm(field, sealed string) *signin.Answer {
+	return &signin.Answer{
 		RedirectURI: s.SignIn.Issuer() + PathSignOut,
 		FormPost:    true,
-		Parameters:  [][2]string{{fieldCleared, sealed}},
+		Parameters:  [][2]string{{field, sealed}},
 	}
-	return s.answer(ctx, q, reply, "", form)
 }
 
 // restoreCookies gives the browser its mark back, and finishes the sign-out.

@@ -54,7 +54,7 @@ func (s *Site) followProviderHint(
 	q.client = r.Grant.Client
 
 	if s.needsPageBeforeProvider(q) {
-		return s.showPageBeforeProvider(ctx, q, p, [][2]string{{fieldRequest, sealed}, {fieldHinted, "1"}})
+		return s.showPageBeforeProvider(q, p, url.Values{fieldRequest: {sealed}, fieldHinted: {"1"}})
 	}
 
 	settle, err := q.Count(ProviderTrips)

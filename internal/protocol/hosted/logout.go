@@ -50,6 +50,9 @@ func (s *Site) SignOutPage(ctx context.Context, q *Request) (*Reply, error) {
 	if q.value(fieldCleared) != "" {
 		return s.restoreCookies(ctx, q)
 	}
+	if c, ok := s.SignIn.OpenClearing(q.value(fieldCopied)); ok {
+		return s.clearAfterCopy(ctx, q, c)
+	}
 
 	l, _ := s.SignIn.OpenLogout(q.value(fieldRequest), s.cookie(q, cookieVisit)) // without it, the person can still sign out
 	b, err := s.browser(ctx, q)

@@ -1,8 +1,8 @@
 package hosted
 
 import (
-	"context"
 	"crypto/rand"
+	"net/url"
 	"strings"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -11,11 +11,15 @@ import (
 )
 
 // The Back button or a lost connection can interrupt a sign-out between clearCookies and restoreCookies. The shared
-// computer then looks like a new browser. So pages.js notes in local storage that it is shared, and the next page sets
-// the cookie again.
+// computer then looks like a new browser. So two copies say that it is shared, and the next page restores the cookie from
+// either. pages.js keeps one in local storage, and the other is in the HTTP cache; see cachedcopy.go. Neither is enough
+// alone: scripts can be turned off, and Chromium caches nothing from a site whose certificate it doesn't trust.
 
-// restoredTick is the value of a cookieTicked that pages.js has set.
+// restoredTick is the value of a cookieTicked that comes from a copy.
 const restoredTick = "restored"
+
+// fieldLooked says that the form comes from the page that showPageBeforeProvider shows.
+const fieldLooked = "looked"
 
 // mayHaveLostCookies tells whether no cookie says what kind of computer this is.
 func (s *Site) mayHaveLostCookies(q *Request) bool {
@@ -38,19 +42,39 @@ func (s *Site) markForScript() string {
 	return s.cookieForScript(cookieMarked, "1", markSeconds)
 }
 
-// beginTurnAfterLoss gives a new turn to a browser in which pages.js has restored the mark or the checkbox.
+// restoreLostCookies makes a computer shared again, if its cached copy says so, or the form of a tab that was already open.
+func (s *Site) restoreLostCookies(q *Request) {
+	lost := s.lostCopy(q, s.cookie(q, cookieCopy))
+	pageWasShared := q.Form.Get(fieldTurn) != "" && s.showsNoEarlierSignIn(q)
+
+	switch {
+	case lost == copyMarked:
+		s.changeCookie(q, cookieMarked, "1", markSeconds)
+	case lost == copyTicked, pageWasShared:
+		s.changeCookie(q, cookieTicked, restoredTick, 0)
+	}
+	s.beginTurnAfterLoss(q)
+}
+
+// beginTurnAfterLoss gives a new turn to a browser whose mark or checkbox has been restored.
 func (s *Site) beginTurnAfterLoss(q *Request) {
 	restored := s.cookie(q, cookieMarked) != "" || s.cookie(q, cookieTicked) == restoredTick
-	if restored && s.showsNoEarlierSignIn(q) {
-		s.changeCookie(q, cookieTurn, rand.Text(), turnSeconds)
+	if !restored || !s.showsNoEarlierSignIn(q) {
+		return
+	}
+
+	s.changeCookie(q, cookieTurn, rand.Text(), turnSeconds)
+	if s.isFormOfThisVisit(q) { // its page is newer than the loss, so the form is no replay
+		q.Form.Set(fieldTurn, s.cookie(q, cookieTurn))
 	}
 }
 
-// cookiesToRestore returns what pages.js needs to keep this browser shared.
+// cookiesToRestore returns what a page needs to keep this browser shared.
 func (s *Site) cookiesToRestore(q *Request) pages.SharedCookies {
 	cookies := pages.SharedCookies{
-		Tick:      s.cookieForScript(cookieTicked, restoredTick, 0),
-		MayBeLost: s.mayHaveLostCookies(q),
+		Tick:       s.cookieForScript(cookieTicked, restoredTick, 0),
+		MayBeLost:  s.mayHaveLostCookies(q),
+		CachedCopy: s.cachedCopyToLoad(q),
 	}
 	if s.cookie(q, cookieMarked) != "" {
 		cookies.Mark = s.markForScript()
@@ -58,21 +82,27 @@ func (s *Site) cookiesToRestore(q *Request) pages.SharedCookies {
 	return cookies
 }
 
-// needsPageBeforeProvider tells whether pages.js has to run before a link leads to an identity provider. Otherwise the
+// needsPageBeforeProvider tells whether a page has to read the copies before a link leads to an identity provider. Otherwise the
 // provider might sign the next person in as the last one. Programs that are not browsers send no Sec-Fetch-Dest. Nor
 // do browsers without TLS, which also ignore Clear-Site-Data.
 func (s *Site) needsPageBeforeProvider(q *Request) bool {
 	return q.FetchDest == "document" && s.mayHaveLostCookies(q)
 }
 
+// buttonNeedsPage is needsPageBeforeProvider for a provider's button, whose page may be older than the loss. Each
+// sign-in page sets cookieVisit.
+func (s *Site) buttonNeedsPage(q *Request) bool {
+	return s.needsPageBeforeProvider(q) && s.cookie(q, cookieVisit) == "" && !q.Form.Has(fieldLooked)
+}
+
 // showPageBeforeProvider shows a page that submits the provider's form by itself.
-func (s *Site) showPageBeforeProvider(
-	ctx context.Context, q *Request, p iam.Provider, fields [][2]string,
-) (*Reply, error) {
+func (s *Site) showPageBeforeProvider(q *Request, p iam.Provider, fields url.Values) (*Reply, error) {
 	form := &signin.Answer{
 		RedirectURI: signin.ProviderPath(p.Name),
-		FormPost:    true,
-		Parameters:  fields,
+		Parameters:  [][2]string{{fieldLooked, "1"}},
 	}
-	return s.answer(ctx, q, new(Reply), p.Title, form)
+	for name := range fields {
+		form.Parameters = append(form.Parameters, [2]string{name, fields.Get(name)})
+	}
+	return s.showFormPost(q, new(Reply), formPostPage(form, p.Title))
 }

@@ -26,7 +26,7 @@ func (s *Site) Start(ctx context.Context, q *Request) (*Reply, error) {
 	case p.OpenToAnybody():
 		return redirect(PathLogin), nil
 	case s.needsPageBeforeProvider(q):
-		return s.showPageBeforeProvider(ctx, q, p, nil)
+		return s.showPageBeforeProvider(q, p, nil)
 	}
 	return s.depart(ctx, q, p, signin.Away{}, nil, false)
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
 	"net/http"
 	"time"
 
@@ -33,7 +35,8 @@ const (
 	fieldShared      = "shared"       // the checkbox; in the address of a start page, it ticks the box
 	fieldSharedAsked = "shared-asked" // the form has the checkbox, so its absence means no
 	fieldTurn        = "turn"
-	fieldMark        = "mark" // "on" or "off"
+	fieldVisit       = "visit" // stands in for the turn until the browser has one; see visitDigest
+	fieldMark        = "mark"  // "on" or "off"
 )
 
 // OpenedByPerson tells by its headers whether somebody has opened a page, as opposed to a script, a frame or a timer. Without TLS,
@@ -99,7 +102,27 @@ func (s *Site) refuseLocalPasskey(q *Request) {
 // isReplayed tells whether a sign-in form is older than the last sign-in on a shared computer. With Back and Reload, the next person
 // could otherwise send it again, password included.
 func (s *Site) isReplayed(q *Request) bool {
-	return q.Form.Get(fieldTurn) != s.cookie(q, cookieTurn)
+	if q.Form.Get(fieldTurn) != s.cookie(q, cookieTurn) {
+		return true
+	}
+
+	// An interrupted sign-out deletes the turn, which would make the browser's first form valid again.
+	return s.isShared(q) && q.Form.Has(fieldVisit) && !s.isFormOfThisVisit(q)
+}
+
+func (s *Site) isFormOfThisVisit(q *Request) bool {
+	return q.Form.Has(fieldVisit) && q.Form.Get(fieldVisit) == s.visitDigest(q)
+}
+
+// visitDigest identifies cookieVisit without revealing it. It is "" if the browser has none.
+func (s *Site) visitDigest(q *Request) string {
+	visit := s.cookie(q, cookieVisit)
+	if visit == "" {
+		return ""
+	}
+
+	digest := sha256.Sum256([]byte(fieldVisit + " " + visit))
+	return hex.EncodeToString(digest[:8])
 }
 
 // noteSignedIn leaves the cookies by which the browser is recognized later. Those of a shared computer name nobody.
@@ -135,6 +158,7 @@ func (s *Site) frameSharing(q *Request, r *Reply, p pages.Page, f *pages.Frame) 
 		Offered:      s.cookie(q, cookieMarked) == "" && q.sharedSession == nil && s.SignIn.KnowsSharedComputers(),
 		Shared:       s.isShared(q),
 		Turn:         s.cookie(q, cookieTurn),
+		Visit:        s.visitDigest(q),
 		LocalPasskey: q.localPasskey,
 	}
 	if b := q.sharedSession; b != nil {

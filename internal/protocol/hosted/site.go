@@ -49,6 +49,7 @@ type Request struct {
 	FetchDest         string // "document" for a whole page; "" from an old browser or another program
 	AcceptLanguage    string
 	Referer           string
+	IfNoneMatch       string
 	issued            Reply      // holds cookies that are added to whichever reply is sent
 	newVisit          bool       // the browser came without cookieVisit
 	adopted           bool       // the sealed request is another visit's, so the form proves no choice of this user
@@ -94,6 +95,7 @@ type Reply struct {
 	Download string // the file name under which browsers save Page, or "" to show it
 	Type     string // the content type of a download; "" means JSON
 	Policy   string // Content-Security-Policy
+	ETag     string // without quotation marks; see CachedCopy
 	Index    uint64 // the log index of the last change that the reply reflects, or 0
 
 	ClearCache   bool // the browser is to drop the cached pages of the website behind a proxy
@@ -277,7 +279,7 @@ func (s *Site) Own(h Handler) Handler {
 			}
 		}
 
-		s.beginTurnAfterLoss(q)
+		s.restoreLostCookies(q)
 		s.readSharedChoice(q)
 		s.refuseLocalPasskey(q)
 		return h(ctx, q)

@@ -183,6 +183,27 @@ func (b *Chromium) RunOnEachPage(script string) {
 	b.call(http.MethodPost, "/goog/cdp/execute", command, nil)
 }
 
+// TurnOffScripts keeps the pages of the present tab from running scripts.
+func (b *Chromium) TurnOffScripts() *Chromium {
+	b.Helper()
+	command := map[string]any{"cmd": "Emulation.setScriptExecutionDisabled", "params": map[string]any{"value": true}}
+	b.call(http.MethodPost, "/goog/cdp/execute", command, nil)
+	return b
+}
+
+// InAnotherTab opens a tab, takes the steps in it, and returns to the present one.
+func (b *Chromium) InAnotherTab(steps func()) {
+	b.Helper()
+	var present string
+	var other struct{ Handle string }
+	b.call(http.MethodGet, "/window", nil, &present)
+	b.call(http.MethodPost, "/window/new", nil, &other)
+
+	b.call(http.MethodPost, "/window", map[string]string{"handle": other.Handle}, nil)
+	steps()
+	b.call(http.MethodPost, "/window", map[string]string{"handle": present}, nil)
+}
+
 // element waits for an element that people can see, and returns the path of its commands.
 func (b *Chromium) element(selector string) (path string) {
 	b.Helper()

@@ -19,23 +19,27 @@ type interruptedSite struct {
 	provider string // another Keystone, in which ada has her account
 }
 
+// linksToProvider returns a portal's link and an application's, which both skip the sign-in page.
+func (s interruptedSite) linksToProvider() []string {
+	return []string{
+		s.address + "/login/with/acme",
+		s.address + "/oauth2/authorize?response_type=code&scope=openid&client_id=shop&kc_idp_hint=acme" +
+			"&code_challenge_method=S256&code_challenge=" + strings.Repeat("A", 43) +
+			"&redirect_uri=" + url.QueryEscape(s.address+"/health"),
+	}
+}
+
 // TestInterruptedSignOut has the next person open a link that leads straight to the provider, where ada is still signed in.
 func TestInterruptedSignOut(t *testing.T) {
 	testcluster.InParallel(t)
 	s := startInterruptedSite(t)
 	b := testbrowser.NewChromium(t)
-	callback := s.address + "/health"
-	links := []string{
-		s.address + "/login/with/acme",
-		s.address + "/oauth2/authorize?response_type=code&scope=openid&client_id=shop&kc_idp_hint=acme" +
-			"&code_challenge_method=S256&code_challenge=" + strings.Repeat("A", 43) +
-			"&redirect_uri=" + url.QueryEscape(callback),
-	}
+	links := s.linksToProvider()
 
 	signInAs(b.Open(links[0]).Arrives(s.provider), "ada").Arrives(s.address + "/account")
 
 	// A private browser without cookies needs no password, because the provider knows it.
-	b.Forget().Open(links[1]).Arrives(callback + "?code=")
+	b.Forget().Open(links[1]).Arrives(s.address + "/health?code=")
 
 	// Somebody tries the box, and the browser later drops its cookie. A private sign-in still works at the first attempt.
 	b.Open(s.address + "/logout").Click("#logout-confirm").Shows("#logout-login")
@@ -73,6 +77,46 @@ func TestInterruptedSignOut(t *testing.T) {
 	asksAtEachLink()
 	b.Open(s.address + "/login").Shows("#shared-notice").Forget()
 	b.Click("#provider-acme").Arrives(s.provider).Shows("#password")
+}
+
+// TestInterruptedSignOutWithoutScripts leaves the browser only its cached copy.
+func TestInterruptedSignOutWithoutScripts(t *testing.T) {
+	testcluster.InParallel(t)
+	s := startInterruptedSite(t)
+	b := testbrowser.NewChromium(t).TurnOffScripts()
+	links := s.linksToProvider()
+	login := s.address + "/login"
+
+	signInAs(b.Open(links[0]).Click("#form-post-submit").Arrives(s.provider), "ada").Arrives(s.address + "/account")
+
+	// A private browser without cookies needs no password, because the provider knows it.
+	b.Forget().Open(links[1]).Click("#form-post-submit").Arrives(s.address + "/health?code=")
+	b.Forget().Open(login).Click("#provider-acme").Arrives(s.address + "/account")
+
+	// The browser's first sign-in on a shared computer.
+	signInAs(b.Forget().Open(login).Click("#shared"), "chief").Click("#switch-person").Shows("#lost")
+	b.Open(links[0]).Click("#form-post-submit").Arrives(s.provider).Shows("#password")
+
+	// The next person presses the Back button.
+	signInAs(b.Open(login), "chief").Click("#switch-person").Shows("#lost")
+	b.Back().Click("#provider-acme").Arrives(s.provider).Shows("#password")
+
+	// The sign-out that sets the administrator's mark is itself interrupted.
+	signInAs(b.Open(s.address+"/account/shared-computer"), "chief").Click("#shared-mark").Shows("#lost")
+	b.Open(links[1]).Click("#form-post-submit").Arrives(s.provider).Shows("#password")
+
+	// The sign-in page can't know of the mark yet, but its form works at the first attempt.
+	signInAs(b.Open(login).Shows("#shared-notice"), "chief").Click("#switch-person").Shows("#lost")
+	signInAs(b.Open(login), "chief").Shows("#switch-person")
+
+	// Deleting the cookies still removes the mark.
+	b.Forget().Open(login).Open(login).Shows("#shared:not(:checked)")
+
+	// A tab is older than everything that has made the computer shared.
+	b.InAnotherTab(func() {
+		signInAs(b.TurnOffScripts().Open(login).Click("#shared"), "chief").Click("#switch-person").Shows("#lost")
+	})
+	b.Click("#provider-acme").Click("#form-post-submit").Arrives(s.provider).Shows("#password")
 }
 
 func signInAs(b *testbrowser.Chromium, name string) *testbrowser.Chromium {
