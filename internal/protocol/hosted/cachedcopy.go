@@ -66,7 +66,7 @@ func (s *Site) lostCopy(q *Request, held string) string {
 // Chromium reuses a style sheet from its memory whatever the headers say, unless the page gets there by a new address.
 func (s *Site) cachedCopyToLoad(q *Request) string {
 	switch {
-	case s.cookie(q, cookieCopy) == copyEmpty:
+	case !q.isPageOverTLS(), s.cookie(q, cookieCopy) == copyEmpty:
 		return ""
 	case s.showsNoEarlierSignIn(q):
 		return with(PathCachedCopy, "page", rand.Text())
@@ -77,5 +77,5 @@ func (s *Site) cachedCopyToLoad(q *Request) string {
 // canCacheCopy tells whether a page can come before Clear-Site-Data. It is false for a frame, and for a program that has
 // never loaded the style sheet.
 func (s *Site) canCacheCopy(q *Request) bool {
-	return q.FetchDest == "document" && s.cookie(q, cookieCopy) != ""
+	return q.isPageOverTLS() && s.cookie(q, cookieCopy) != ""
 }

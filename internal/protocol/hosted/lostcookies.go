@@ -21,6 +21,10 @@ const restoredTick = "restored"
 // fieldLooked says that the form comes from the page that showPageBeforeProvider shows.
 const fieldLooked = "looked"
 
+// isPageOverTLS tells whether a browser that may obey Clear-Site-Data asks for a whole page. Other programs send no
+// Sec-Fetch-Dest. Nor do browsers without TLS, which also ignore Clear-Site-Data.
+func (q *Request) isPageOverTLS() bool { return q.FetchDest == "document" }
+
 // mayHaveLostCookies tells whether no cookie says what kind of computer this is.
 func (s *Site) mayHaveLostCookies(q *Request) bool {
 	return !s.isShared(q) && s.showsNoEarlierSignIn(q)
@@ -83,10 +87,9 @@ func (s *Site) cookiesToRestore(q *Request) pages.SharedCookies {
 }
 
 // needsPageBeforeProvider tells whether a page has to read the copies before a link leads to an identity provider. Otherwise the
-// provider might sign the next person in as the last one. Programs that are not browsers send no Sec-Fetch-Dest. Nor
-// do browsers without TLS, which also ignore Clear-Site-Data.
+// provider might sign the next person in as the last one.
 func (s *Site) needsPageBeforeProvider(q *Request) bool {
-	return q.FetchDest == "document" && s.mayHaveLostCookies(q)
+	return q.isPageOverTLS() && s.mayHaveLostCookies(q)
 }
 
 // buttonNeedsPage is needsPageBeforeProvider for a provider's button, whose page may be older than the loss. Each

@@ -158,8 +158,10 @@ func (s *Site) frameSharing(q *Request, r *Reply, p pages.Page, f *pages.Frame) 
 		Offered:      s.cookie(q, cookieMarked) == "" && q.sharedSession == nil && s.SignIn.KnowsSharedComputers(),
 		Shared:       s.isShared(q),
 		Turn:         s.cookie(q, cookieTurn),
-		Visit:        s.visitDigest(q),
 		LocalPasskey: q.localPasskey,
+	}
+	if q.isPageOverTLS() {
+		f.Sharing.Visit = s.visitDigest(q)
 	}
 	if b := q.sharedSession; b != nil {
 		f.Sharing.Script = SharedScript(b)
