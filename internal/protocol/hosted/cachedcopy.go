@@ -5,11 +5,14 @@ import (
 	"crypto/rand"
 	"net/http"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/protocol/signin"
 )
 
 // Clear-Site-Data leaves the HTTP cache alone. So just before a sign-out deletes the cookies, the browser caches an empty
 // style sheet whose ETag says that the computer is shared. The next page has the browser revalidate that sheet, and so
-// Keystone gets the ETag back. Unlike the copy that pages.js keeps, this one needs no script.
+// Keystone gets the ETag back. Unlike the copy that pages.js keeps, this one needs no script. It is emptied once
+// the cookies are back, so that deleting the site data removes the mark.
 
 // PathCachedCopy is the address of that style sheet.
 const PathCachedCopy = "/login/computer"
@@ -23,6 +26,12 @@ const (
 	copyWanted = "wanted" // a sign-out is about to delete the cookies
 	copyMarked = "marked" // the administrator's mark is to be restored
 	copyTicked = "ticked" // the checkbox is to be restored
+)
+
+// These fields hold a signin.Clearing, and say what the browser has just done to its copy.
+const (
+	fieldCopied  = "copied"
+	fieldEmptied = "emptied"
 )
 
 // CachedCopy serves the style sheet. It leaves the restoring to restoreLostCookies, because pages.js only shows a page
@@ -77,5 +86,29 @@ func (s *Site) cachedCopyToLoad(q *Request) string {
 // canCacheCopy tells whether a page can come before Clear-Site-Data. It is false for a frame, and for a program that has
 // never loaded the style sheet.
 func (s *Site) canCacheCopy(q *Request) bool {
-	return q.isPageOverTLS() && s.cookie(q, cookieCopy) != ""
+	return q.isPageOverTLS() && s.cookie(q, cookieCopy) != "" && s.SignIn.KnowsCachedCopy()
+}
+
+// showPageForCopy shows a page that only loads the style sheet, and then leads to continueAfterCopy by itself.
+func (s *Site) showPageForCopy(q *Request, reply *Reply, field string, f signin.Farewell) (*Reply, error) {
+	sealed := s.SignIn.SealClearing(signin.Clearing{Logout: f.Logout, Partial: f.Partial})
+	page := formPostPage(s.signOutForm(field, sealed), "")
+	if address := with(PathSignOut, field, sealed); len(address) <= maxLocation {
+		page.WithoutScript = s.SignIn.Issuer() + address
+	}
+	return s.showFormPost(q, reply, page)
+}
+
+// continueAfterCopy takes the next step of a sign-out.
+func (s *Site) continueAfterCopy(ctx context.Context, q *Request, c signin.Clearing) (*Reply, error) {
+	if s.cookie(q, cookieBrowser) != "" { // a link must not sign somebody else out
+		return redirect(PathLogin), nil
+	}
+
+	f := signin.Farewell{Logout: c.Logout, Partial: c.Partial}
+	q.cleared = q.value(fieldEmptied) != ""
+	if s.mustClearCookies(q, f.Logout) {
+		return s.sendClearSiteData(ctx, q, new(Reply), f)
+	}
+	return s.finishSignOut(ctx, q, new(Reply), f)
 }

@@ -12,11 +12,8 @@ import (
 // Browsers also delete the cookies that come with that header, so a second request puts Keystone's own cookies back.
 // For a browser that never sends that request, see lostcookies.go.
 
-// These fields hold a signin.Clearing.
-const (
-	fieldCopied  = "copied"  // the browser has cached its copy, and still has its cookies
-	fieldCleared = "cleared" // the browser has been asked to delete its cookies
-)
+// fieldCleared holds a signin.Clearing.
+const fieldCleared = "cleared"
 
 // cookieWitness belongs to the whole domain. It survives in a browser that ignores Clear-Site-Data, as all do without TLS, or that
 // applies the header to Keystone's host alone.
@@ -30,27 +27,19 @@ func (s *Site) mustClearCookies(q *Request, l signin.Logout) bool {
 	return s.cookie(q, cookieHandover) != "" && !q.cleared && !byScript && !byProvider && s.SignIn.KnowsClearing()
 }
 
-// clearCookies first shows a page on which the browser caches its copy; see cachedcopy.go. That page leads on by itself.
+// clearCookies deletes the cookies of the domain, after the browser has cached a copy, if it can.
 func (s *Site) clearCookies(ctx context.Context, q *Request, reply *Reply, f signin.Farewell) (*Reply, error) {
 	if !s.canCacheCopy(q) {
 		return s.sendClearSiteData(ctx, q, reply, f)
 	}
 
 	s.changeCookie(q, cookieCopy, copyWanted, 0)
-	sealed := s.SignIn.SealClearing(signin.Clearing{Logout: f.Logout, Partial: f.Partial})
-	page := formPostPage(s.signOutForm(fieldCopied, sealed), "")
-	if address := with(PathSignOut, fieldCopied, sealed); len(address) <= maxLocation {
-		page.WithoutScript = s.SignIn.Issuer() + address
-	}
-	return s.showFormPost(q, reply, page)
+	return s.showPageForCopy(q, reply, fieldCopied, f)
 }
 
-// clearAfterCopy continues a sign-out after the page that clearCookies shows.
-func (s *Site) clearAfterCopy(ctx context.Context, q *Request, c signin.Clearing) (*Reply, error) {
-	if s.cookie(q, cookieBrowser) != "" || !s.mustClearCookies(q, c.Logout) { // a link must not sign somebody else out
-		return redirect(PathLogin), nil
-	}
-	return s.sendClearSiteData(ctx, q, new(Reply), signin.Farewell{Logout: c.Logout, Partial: c.Partial})
+// hasUnfinishedClearing tells whether a sign-out was interrupted before sendClearSiteData.
+func (s *Site) hasUnfinishedClearing(q *Request) bool {
+	return s.cookie(q, cookieCopy) == copyWanted && s.mustClearCookies(q, signin.Logout{})
 }
 
 // sendClearSiteData has the browser delete the cookies of the domain, and come back to restoreCookies.
@@ -62,6 +51,7 @@ func (s *Site) sendClearSiteData(ctx context.Context, q *Request, reply *Reply, 
 		Handover: handover,
 		Logout:   f.Logout,
 		Partial:  f.Partial,
+		Copied:   s.cookie(q, cookieCopy) == copyWanted,
 	})
 
 	reply.ClearCookies = true
@@ -104,6 +94,13 @@ func (s *Site) restoreCookies(ctx context.Context, q *Request) (_ *Reply, err er
 
 	s.changeCookie(q, cookieTurn, rand.Text(), turnSeconds)
 	s.changeCookie(q, cookieHandover, s.SignIn.SealHandover(c.Handover), 0)
+	s.dropCookies(q, cookieCopy)
 	q.cleared = true
-	return s.finishSignOut(ctx, q, reply, signin.Farewell{Logout: c.Logout, Partial: c.Partial})
+
+	f := signin.Farewell{Logout: c.Logout, Partial: c.Partial}
+	leavesKeystone := c.Logout.RedirectURI != "" || c.Logout.SAML != nil
+	if c.Copied && leavesKeystone { // otherwise the sign-in page empties the copy
+		return s.showPageForCopy(q, reply, fieldEmptied, f)
+	}
+	return s.finishSignOut(ctx, q, reply, f)
 }

@@ -26,7 +26,7 @@ func (s *Site) SignInPage(ctx context.Context, q *Request) (*Reply, error) {
 	if q.isPost() {
 		return s.logIn(ctx, q, r, hasRequest, b)
 	}
-	if q.sharedSession != nil && q.Query.Get(fieldOther) != "" {
+	if s.hasUnfinishedClearing(q) || (q.sharedSession != nil && q.Query.Get(fieldOther) != "") {
 		return s.switchPerson(ctx, q)
 	}
 
@@ -54,6 +54,10 @@ func (s *Site) switchPerson(ctx context.Context, q *Request) (*Reply, error) {
 }
 
 func (s *Site) logIn(ctx context.Context, q *Request, r signin.Request, hasRequest bool, b *iam.Browser) (*Reply, error) {
+	if s.hasOutlivedCookies(q) {
+		s.visit(q) // if that cookie doesn't come back, the page says that the browser refuses cookies
+		return redirect(addressOf(q.form(PathLogin))), nil
+	}
 	if s.isReplayed(q) {
 		return s.askPassword(ctx, q, r, hasRequest, b, signin.Credentials{}, []pages.Fault{{Code: pages.SessionExpired}})
 	}

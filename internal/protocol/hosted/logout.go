@@ -50,8 +50,8 @@ func (s *Site) SignOutPage(ctx context.Context, q *Request) (*Reply, error) {
 	if q.value(fieldCleared) != "" {
 		return s.restoreCookies(ctx, q)
 	}
-	if c, ok := s.SignIn.OpenClearing(q.value(fieldCopied)); ok {
-		return s.clearAfterCopy(ctx, q, c)
+	if c, ok := s.SignIn.OpenClearing(cmp.Or(q.value(fieldCopied), q.value(fieldEmptied))); ok {
+		return s.continueAfterCopy(ctx, q, c)
 	}
 
 	l, _ := s.SignIn.OpenLogout(q.value(fieldRequest), s.cookie(q, cookieVisit)) // without it, the person can still sign out

@@ -2,6 +2,8 @@ package hosted
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
 	"net/url"
 	"strings"
 
@@ -56,6 +58,7 @@ func (s *Site) restoreLostCookies(q *Request) {
 		s.changeCookie(q, cookieMarked, "1", markSeconds)
 	case lost == copyTicked, pageWasShared:
 		s.changeCookie(q, cookieTicked, restoredTick, 0)
+		q.Form.Del(fieldSharedAsked) // the page didn't know yet, so its clear box is nobody's choice
 	}
 	s.beginTurnAfterLoss(q)
 }
@@ -68,9 +71,29 @@ func (s *Site) beginTurnAfterLoss(q *Request) {
 	}
 
 	s.changeCookie(q, cookieTurn, rand.Text(), turnSeconds)
-	if s.isFormOfThisVisit(q) { // its page is newer than the loss, so the form is no replay
+
+	pageIsNewerThanLoss := q.Form.Get(fieldVisit) != "" && q.Form.Get(fieldVisit) == s.visitDigest(q)
+	if pageIsNewerThanLoss { // so the form is no replay
 		q.Form.Set(fieldTurn, s.cookie(q, cookieTurn))
 	}
+}
+
+// hasOutlivedCookies tells whether the browser has lost its cookies since it showed a form without a turn. isReplayed
+// can't recognize such a form.
+func (s *Site) hasOutlivedCookies(q *Request) bool {
+	cameWithoutVisit := q.newVisit || s.cookie(q, cookieVisit) == ""
+	return q.Form.Has(fieldVisit) && cameWithoutVisit && s.showsNoEarlierSignIn(q)
+}
+
+// visitDigest identifies cookieVisit without revealing it. It is "" if the browser has none.
+func (s *Site) visitDigest(q *Request) string {
+	visit := s.cookie(q, cookieVisit)
+	if visit == "" {
+		return ""
+	}
+
+	digest := sha256.Sum256([]byte(fieldVisit + " " + visit))
+	return hex.EncodeToString(digest[:8])
 }
 
 // cookiesToRestore returns what a page needs to keep this browser shared.

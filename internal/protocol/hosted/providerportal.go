@@ -23,7 +23,7 @@ func (s *Site) Start(ctx context.Context, q *Request) (*Reply, error) {
 		return nil, err
 	case b != nil:
 		return redirect(PathApplications), nil
-	case p.OpenToAnybody():
+	case p.OpenToAnybody(), s.hasUnfinishedClearing(q):
 		return redirect(PathLogin), nil
 	case s.needsPageBeforeProvider(q):
 		return s.showPageBeforeProvider(q, p, nil)

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"net/http"
 	"time"
 
@@ -102,27 +100,7 @@ func (s *Site) refuseLocalPasskey(q *Request) {
 // isReplayed tells whether a sign-in form is older than the last sign-in on a shared computer. With Back and Reload, the next person
 // could otherwise send it again, password included.
 func (s *Site) isReplayed(q *Request) bool {
-	if q.Form.Get(fieldTurn) != s.cookie(q, cookieTurn) {
-		return true
-	}
-
-	// An interrupted sign-out deletes the turn, which would make the browser's first form valid again.
-	return s.isShared(q) && q.Form.Has(fieldVisit) && !s.isFormOfThisVisit(q)
-}
-
-func (s *Site) isFormOfThisVisit(q *Request) bool {
-	return q.Form.Has(fieldVisit) && q.Form.Get(fieldVisit) == s.visitDigest(q)
-}
-
-// visitDigest identifies cookieVisit without revealing it. It is "" if the browser has none.
-func (s *Site) visitDigest(q *Request) string {
-	visit := s.cookie(q, cookieVisit)
-	if visit == "" {
-		return ""
-	}
-
-	digest := sha256.Sum256([]byte(fieldVisit + " " + visit))
-	return hex.EncodeToString(digest[:8])
+	return q.Form.Get(fieldTurn) != s.cookie(q, cookieTurn)
 }
 
 // noteSignedIn leaves the cookies by which the browser is recognized later. Those of a shared computer name nobody.

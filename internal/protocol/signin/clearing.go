@@ -17,12 +17,16 @@ type Clearing struct {
 	Logout   Logout   `cbor:"4,keyasint"`
 	Partial  bool     `cbor:"5,keyasint,omitempty"` // as in Farewell
 	Began    iam.Time `cbor:"6,keyasint"`
+	Copied   bool     `cbor:"7,keyasint,omitempty"` // the browser has cached a copy of Marked and Ticked
 }
 
 const clearingPurpose = "clearing of a shared computer"
 
 // KnowsClearing is false during an upgrade, while some nodes could not give a browser its mark back.
 func (s *Service) KnowsClearing() bool { return state.SinceVersion(s.State, 8, true) }
+
+// KnowsCachedCopy is false during an upgrade, while some nodes could not continue a sign-out that caches a copy.
+func (s *Service) KnowsCachedCopy() bool { return state.SinceVersion(s.State, 10, true) }
 
 // SealClearing encrypts a Clearing for use in a URL.
 func (s *Service) SealClearing(c Clearing) string {

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
@@ -101,11 +102,15 @@ func TestInterruptedSignOutWithoutScripts(t *testing.T) {
 	signInAs(b.Open(login), "chief").Click("#switch-person").Shows("#lost")
 	b.Back().Click("#provider-acme").Arrives(s.provider).Shows("#password")
 
+	// The sign-in page doesn't know of the loss yet. Its form works at the first attempt, and the session is shared.
+	signInAs(b.Open(login), "chief").Click("#switch-person").Shows("#lost")
+	signInAs(b.Open(login).Shows("#shared:not(:checked)"), "chief").Shows("#switch-person")
+
 	// The sign-out that sets the administrator's mark is itself interrupted.
-	signInAs(b.Open(s.address+"/account/shared-computer"), "chief").Click("#shared-mark").Shows("#lost")
+	b.Open(s.address + "/account/shared-computer").Click("#shared-mark").Shows("#lost")
 	b.Open(links[1]).Click("#form-post-submit").Arrives(s.provider).Shows("#password")
 
-	// The sign-in page can't know of the mark yet, but its form works at the first attempt.
+	// A later sign-out on the marked computer is interrupted too.
 	signInAs(b.Open(login).Shows("#shared-notice"), "chief").Click("#switch-person").Shows("#lost")
 	signInAs(b.Open(login), "chief").Shows("#switch-person")
 
@@ -113,10 +118,64 @@ func TestInterruptedSignOutWithoutScripts(t *testing.T) {
 	b.Forget().Open(login).Open(login).Shows("#shared:not(:checked)")
 
 	// A tab is older than everything that has made the computer shared.
-	b.InAnotherTab(func() {
+	loseCookies := func() {
 		signInAs(b.TurnOffScripts().Open(login).Click("#shared"), "chief").Click("#switch-person").Shows("#lost")
-	})
+	}
+
+	b.InAnotherTab(loseCookies)
 	b.Click("#provider-acme").Click("#form-post-submit").Arrives(s.provider).Shows("#password")
+
+	// Its password form is shown again, with an empty field.
+	b.Open(login).Forget().Open(login).InAnotherTab(loseCookies)
+	signInAs(b, "chief").Shows("#password:invalid")
+	signInAs(b, "chief").Shows("#switch-person")
+}
+
+// TestSignOutCachesAndEmptiesCopy follows a sign-out that is interrupted before it deletes the cookies, and a whole one.
+func TestSignOutCachesAndEmptiesCopy(t *testing.T) {
+	testcluster.InParallel(t)
+	var loseCopied atomic.Bool
+	address, site := frontBehind(t, func(next http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Has("copied") && loseCopied.CompareAndSwap(true, false) {
+				showLostConnection(w)
+				return
+			}
+			next.ServeHTTP(w, r)
+		})
+	})
+
+	site.CreateUser("chief", "admin")
+	_, err := site.Leader().Operator().CreateClient(t.Context(), api.CreateClientRequest{
+		ClientID: "shop",
+		Name:     "Shop",
+		SignIn: api.SignIn{
+			RedirectURIs:           []string{address + "/health"},
+			PostLogoutRedirectURIs: []string{address + "/health"},
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	site.WaitAgreed()
+
+	b := testbrowser.NewChromium(t).TurnOffScripts()
+	signInAs(b.Open(address+"/account/shared-computer"), "chief").Shows("#shared-mark")
+	b.Run(`document.cookie = "wiki=chief; Path=/"`, nil)
+
+	loseCopied.Store(true)
+	b.Click("#shared-mark").Shows("#lost").Open(address + "/login").Shows("#shared-notice")
+
+	var cookies string
+	if b.Run("return document.cookie", &cookies); strings.Contains(cookies, "wiki") {
+		t.Errorf("the sign-in page has not finished the sign-out: the cookies are %q", cookies)
+	}
+
+	// No sign-in page follows an application's sign-out. Deleting the cookies must still remove the mark.
+	signInAs(b, "chief").Shows("#switch-person")
+	b.Open(address + "/oauth2/logout?client_id=shop&post_logout_redirect_uri=" + url.QueryEscape(address+"/health"))
+	b.Click("#logout-confirm").Arrives(address + "/health").Forget()
+	b.Open(address + "/login").Open(address + "/login").Shows("#shared:not(:checked)")
 }
 
 func signInAs(b *testbrowser.Chromium, name string) *testbrowser.Chromium {
@@ -127,11 +186,15 @@ func signInAs(b *testbrowser.Chromium, name string) *testbrowser.Chromium {
 func loseLastRequest(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("cleared") {
-			_, _ = w.Write([]byte(`<!DOCTYPE html><p id="lost">The connection is lost.</p>`))
+			showLostConnection(w)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+func showLostConnection(w http.ResponseWriter) {
+	_, _ = w.Write([]byte(`<!DOCTYPE html><p id="lost">The connection is lost.</p>`))
 }
 
 func startInterruptedSite(t *testing.T) (s interruptedSite) {
