@@ -24,7 +24,8 @@ const cookieWitness = "keystone-witness"
 func (s *Site) mustClearCookies(q *Request, l signin.Logout) bool {
 	byScript := q.FetchDest == "empty"
 	byProvider := l.SAML != nil && !l.SAML.Provider.IsZero()
-	return s.cookie(q, cookieHandover) != "" && !q.cleared && !byScript && !byProvider && s.SignIn.KnowsClearing()
+	due := s.cookie(q, cookieHandover) != "" || s.cookie(q, cookieCopy) == copyWanted
+	return due && !q.cleared && !byScript && !byProvider && s.SignIn.KnowsClearing()
 }
 
 // clearCookies deletes the cookies of the domain, after the browser has cached a copy, if it can.
@@ -33,13 +34,22 @@ func (s *Site) clearCookies(ctx context.Context, q *Request, reply *Reply, f sig
 		return s.sendClearSiteData(ctx, q, reply, f)
 	}
 
-	s.changeCookie(q, cookieCopy, copyWanted, 0)
+	s.noteClearingDue(q, f.Logout)
 	return s.showPageForCopy(q, reply, fieldCopied, f)
 }
 
-// hasUnfinishedClearing tells whether a sign-out was interrupted before sendClearSiteData.
+// noteClearingDue lets the sign-in page finish a sign-out that stops halfway, even after a restart of the browser.
+func (s *Site) noteClearingDue(q *Request, l signin.Logout) {
+	if s.mustClearCookies(q, l) && s.canCacheCopy(q) {
+		s.changeCookie(q, cookieCopy, copyWanted, markSeconds)
+	}
+}
+
+// hasUnfinishedClearing tells whether a sign-out has stopped before sendClearSiteData. A tab that goes to the sign-in page
+// by itself must not cut short the trip to the SAML applications.
 func (s *Site) hasUnfinishedClearing(q *Request) bool {
-	return s.cookie(q, cookieCopy) == copyWanted && s.mustClearCookies(q, signin.Logout{})
+	mayBeUnderWay := s.cookie(q, cookieFarewell) != "" && !q.ByPerson
+	return s.cookie(q, cookieCopy) == copyWanted && !mayBeUnderWay && s.mustClearCookies(q, signin.Logout{})
 }
 
 // sendClearSiteData has the browser delete the cookies of the domain, and come back to restoreCookies.

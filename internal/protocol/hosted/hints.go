@@ -35,7 +35,7 @@ func (s *Site) hintedProvider(q *Request, p signin.Progress) (iam.Provider, bool
 	}
 
 	leftOpen := len(s.opened(q)) > 0 && q.user.IsZero()
-	handedOver := s.cookie(q, cookieHandover) != ""
+	handedOver := s.cookie(q, cookieHandover) != "" || s.hasUnfinishedClearing(q)
 	if leftOpen || handedOver || s.expectsSomebodyElse(p.Request, q.sharedSession) {
 		return iam.Provider{}, false
 	}

@@ -23,10 +23,13 @@ func (s *Site) SignInPage(ctx context.Context, q *Request) (*Reply, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.hasUnfinishedClearing(q) {
+		return s.switchPerson(ctx, q)
+	}
 	if q.isPost() {
 		return s.logIn(ctx, q, r, hasRequest, b)
 	}
-	if s.hasUnfinishedClearing(q) || (q.sharedSession != nil && q.Query.Get(fieldOther) != "") {
+	if q.sharedSession != nil && q.Query.Get(fieldOther) != "" {
 		return s.switchPerson(ctx, q)
 	}
 
@@ -45,7 +48,12 @@ func (s *Site) SignInPage(ctx context.Context, q *Request) (*Reply, error) {
 			return s.sendToStep(ctx, q, new(Reply), p)
 		}
 	}
-	return s.askPassword(ctx, q, r, hasRequest, b, signin.Credentials{Username: r.Name}, nil)
+
+	var faults []pages.Fault
+	if q.Query.Has(fieldExpired) {
+		faults = []pages.Fault{{Code: pages.SessionExpired}}
+	}
+	return s.askPassword(ctx, q, r, hasRequest, b, signin.Credentials{Username: r.Name}, faults)
 }
 
 // switchPerson asks the person on a shared computer to sign out, because only a sign-out reaches all applications.
@@ -56,7 +64,7 @@ func (s *Site) switchPerson(ctx context.Context, q *Request) (*Reply, error) {
 func (s *Site) logIn(ctx context.Context, q *Request, r signin.Request, hasRequest bool, b *iam.Browser) (*Reply, error) {
 	if s.hasOutlivedCookies(q) {
 		s.visit(q) // if that cookie doesn't come back, the page says that the browser refuses cookies
-		return redirect(addressOf(q.form(PathLogin))), nil
+		return redirect(addressOf(q.form(PathLogin), fieldExpired, "1")), nil
 	}
 	if s.isReplayed(q) {
 		return s.askPassword(ctx, q, r, hasRequest, b, signin.Credentials{}, []pages.Fault{{Code: pages.SessionExpired}})

@@ -20,8 +20,10 @@ import (
 // restoredTick is the value of a cookieTicked that comes from a copy.
 const restoredTick = "restored"
 
-// fieldLooked says that the form comes from the page that showPageBeforeProvider shows.
-const fieldLooked = "looked"
+const (
+	fieldLooked  = "looked"  // the form comes from the page that showPageBeforeProvider shows
+	fieldExpired = "expired" // the sign-in page follows a form that has outlived its cookies
+)
 
 // isPageOverTLS tells whether a browser that may obey Clear-Site-Data asks for a whole page. Other programs send no
 // Sec-Fetch-Dest. Nor do browsers without TLS, which also ignore Clear-Site-Data.

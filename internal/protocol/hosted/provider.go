@@ -32,6 +32,9 @@ func (s *Site) Leave(ctx context.Context, q *Request) (*Reply, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.hasUnfinishedClearing(q) {
+		return redirect(addressOf(q.form(PathLogin))), nil
+	}
 	if s.buttonNeedsPage(q) {
 		return s.showPageBeforeProvider(q, p, q.Form)
 	}

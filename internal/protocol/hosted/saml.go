@@ -135,6 +135,7 @@ func (s *Site) sayFarewell(ctx context.Context, q *Request, reply *Reply, f sign
 		return nil, err
 	case rest != nil:
 		s.set(reply, cookieFarewell, s.SignIn.SealFarewell(*rest), int(signin.Lifetime.Seconds()))
+		s.noteClearingDue(q, f.Logout)
 	case s.cookie(q, cookieFarewell) != "":
 		s.set(reply, cookieFarewell, "", 0)
 	}

@@ -106,6 +106,10 @@ func (s *Site) isReplayed(q *Request) bool {
 // noteSignedIn leaves the cookies by which the browser is recognized later. Those of a shared computer name nobody.
 func (s *Site) noteSignedIn(q *Request, reply *Reply, b *iam.Browser) {
 	s.dropCookies(q, cookieHandover)
+	if s.cookie(q, cookieCopy) == copyWanted { // an unfinished sign-out must not end this session
+		s.dropCookies(q, cookieCopy)
+	}
+
 	if !b.Shared {
 		s.dropCookies(q, cookieOpened)
 		s.set(reply, cookieReturning, s.Login.ReturningCookie(b.UserID), returningSeconds)

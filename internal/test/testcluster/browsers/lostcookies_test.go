@@ -125,9 +125,9 @@ func TestInterruptedSignOutWithoutScripts(t *testing.T) {
 	b.InAnotherTab(loseCookies)
 	b.Click("#provider-acme").Click("#form-post-submit").Arrives(s.provider).Shows("#password")
 
-	// Its password form is shown again, with an empty field.
+	// Its password form expires.
 	b.Open(login).Forget().Open(login).InAnotherTab(loseCookies)
-	signInAs(b, "chief").Shows("#password:invalid")
+	signInAs(b, "chief").Shows("#fault")
 	signInAs(b, "chief").Shows("#switch-person")
 }
 
@@ -161,15 +161,33 @@ func TestSignOutCachesAndEmptiesCopy(t *testing.T) {
 
 	b := testbrowser.NewChromium(t).TurnOffScripts()
 	signInAs(b.Open(address+"/account/shared-computer"), "chief").Shows("#shared-mark")
-	b.Run(`document.cookie = "wiki=chief; Path=/"`, nil)
 
-	loseCopied.Store(true)
-	b.Click("#shared-mark").Shows("#lost").Open(address + "/login").Shows("#shared-notice")
-
-	var cookies string
-	if b.Run("return document.cookie", &cookies); strings.Contains(cookies, "wiki") {
-		t.Errorf("the sign-in page has not finished the sign-out: the cookies are %q", cookies)
+	interruptSignOut := func(button string) {
+		b.Run(`document.cookie = "wiki=chief; Path=/"`, nil)
+		loseCopied.Store(true)
+		b.Click(button).Shows("#lost")
 	}
+	expectFinished := func() {
+		t.Helper()
+		var cookies string
+		b.Shows("#shared-signed-out").Shows("#shared-notice").Run("return document.cookie", &cookies)
+		if strings.Contains(cookies, "wiki") {
+			t.Errorf("the sign-in page has not finished the sign-out: the cookies are %q", cookies)
+		}
+	}
+
+	// A restart of the browser deletes the cookie of the handover.
+	interruptSignOut("#shared-mark")
+	b.Drop("keystone-handover").Open(address + "/login")
+	expectFinished()
+
+	// The next person uses a sign-in page that was already open.
+	b.Open(address + "/login").InAnotherTab(func() {
+		signInAs(b.TurnOffScripts().Open(address+"/login"), "chief").Shows("#switch-person")
+		interruptSignOut("#switch-person")
+	})
+	signInAs(b, "chief").Shows("#password:invalid")
+	expectFinished()
 
 	// No sign-in page follows an application's sign-out. Deleting the cookies must still remove the mark.
 	signInAs(b, "chief").Shows("#switch-person")
