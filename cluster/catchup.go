@@ -2,11 +2,11 @@ package cluster
 
 import "context"
 
-// ReadIndex waits until this node has applied everything that the leader had applied at the time of the call. Use it when "not found"
+// ReadIndex waits until this node has applied every change that the cluster had confirmed before the call. Use it when "not found"
 // must not mean "not replicated yet". If the node cannot be sure, it returns an *iam.Error. Concurrent callers share one request, so a
 // flood of wrong names and secrets costs the leader almost nothing.
 func (n *Node) ReadIndex(ctx context.Context) error {
-	if n.leases.lead() {
+	if n.leases.lead() && n.leases.loyalty.rulesOutSuccessor() {
 		return nil
 	}
 

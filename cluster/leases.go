@@ -41,6 +41,7 @@ type leases struct {
 	grants  *lease.Grants
 	fences  *fences
 	callers *Callers
+	loyalty *loyalty
 
 	known    atomic.Int64               // the last moment at which this node's state was known to be the latest; 0: never
 	unsure   atomic.Int64               // how long this node has run without a lease since then
@@ -80,6 +81,7 @@ func newLeases(c *Config, nodeID string, m *members, client *rpcClient, d *disk)
 		l.glance = c.Clock
 	}
 
+	l.loyalty = &loyalty{members: m, nodeID: nodeID, now: l.now, currentTerm: l.term, lasts: l.config.AtLeast(c.Timings.Heartbeat)}
 	l.own.Agree(l.readBothClocks())
 	return l
 }

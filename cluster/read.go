@@ -6,8 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
 )
@@ -24,8 +22,8 @@ type readMode uint8
 
 const (
 	leased  readMode = iota // this node may answer from its own state
-	current                 // this node has applied all that the leader had applied when asked
-	strict                  // like current, and no other node leads
+	current                 // this node has applied every change that was confirmed before it asked
+	strict                  // like current, but the leader always asks the voters; see reaffirm
 )
 
 // Read waits until this node may answer from its own state. The caller must read the state only after Read has
@@ -262,16 +260,15 @@ func (r *readers) attempt(ctx context.Context, how readMode) error {
 // errOtherTime means that this node refuses reads because its wall clock differs from the leader's.
 var errOtherTime = errors.New("the clock of this machine differs from the leader's")
 
-// receive handles a readRequest on the leader, which answers only while it holds its own lease. The lease is not enough
-// for a strict read: another node may already lead, and its changes wait for this lease only if they revoke something.
+// receive handles a readRequest on the leader. Its own lease is not enough to answer: another node may already lead,
+// and that node's changes wait for this lease only if they revoke something.
 func (r *readers) receive(ctx context.Context, _ caller, request readRequest) (readReply, error) {
 	l := r.leases
 	if request.WithoutClock {
 		return l.answerWithoutClock(ctx)
 	}
 
-	index := l.fsm.Applied()
-	if request.Strict {
+	if request.Strict || !l.loyalty.rulesOutSuccessor() {
 		if err := l.reaffirm(ctx); err != nil {
 			return readReply{}, err
 		}
@@ -280,50 +277,5 @@ func (r *readers) receive(ctx context.Context, _ caller, request readRequest) (r
 	if !l.lead() {
 		return readReply{}, errNotLeader
 	}
-	return readReply{index, l.leaderDay(l.now())}, nil
-}
-
-// reaffirm waits until a majority of the voters confirms this leader's term. They had voted for no later leader when the read began, so
-// no other node had acknowledged a change. It writes nothing to the log, because anybody can trigger it.
-func (l *leases) reaffirm(ctx context.Context) error {
-	term := l.term()
-	if !l.grants.Leads(term) {
-		return errNotLeader
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, l.config.Length)
-	defer cancel()
-
-	answers := make(chan error, len(l.members.servers()))
-	voters, agree := 0, 0
-	for _, s := range l.members.servers() {
-		if s.Suffrage != raft.Voter {
-			continue
-		}
-
-		voters++
-		if string(s.ID) == l.nodeID {
-			agree++
-			continue
-		}
-
-		go func() { // a fence request for index 0 checks only the term
-			var reply fenceReply
-			answers <- l.client.call(ctx, target{string(s.Address), string(s.ID)}, "/fence", fenceRequest{Term: term}, &reply)
-		}()
-	}
-
-	for heard := 1; 2*agree <= voters; heard++ {
-		if heard >= voters {
-			return errNotLeader
-		}
-		if err := <-answers; err == nil {
-			agree++
-		}
-	}
-
-	if l.term() != term {
-		return errNotLeader
-	}
-	return nil
+	return readReply{l.fsm.Applied(), l.leaderDay(l.now())}, nil
 }

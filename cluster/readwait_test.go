@@ -15,7 +15,7 @@ import (
 )
 
 // onThreeHosts starts nodes whose packets the simulated network can drop separately.
-func onThreeHosts(t *testing.T) (nodes []*node) {
+func onThreeHosts(t *testing.T, changes ...func(*cluster.Config)) (nodes []*node) {
 	initial := []cluster.Peer{{
 		Name:    "a",
 		Address: "10.0.0.1:7000",
@@ -30,6 +30,9 @@ func onThreeHosts(t *testing.T) (nodes []*node) {
 		conf := member(p, initial)
 		host, _, _ := net.SplitHostPort(p.Address)
 		conf.Dial = network.Dialer(host)
+		for _, change := range changes {
+			change(&conf)
+		}
 		nodes = append(nodes, start(t, conf))
 	}
 

@@ -26,6 +26,7 @@ type raftTransport struct {
 	aside    func() error // like trouble, but nil if the others cannot continue without this node
 	moved    *whereabouts
 	commits  *commitNotifier
+	loyalty  *loyalty
 	replicas *replicas
 }
 
@@ -92,11 +93,16 @@ func (t raftTransport) appendPart(id raft.ServerID, to raft.ServerAddress, args 
 		return errSettling
 	}
 
-	err := t.NetworkTransport.AppendEntries(id, poolKey(id, to), args, resp)
-	if err == nil {
-		t.commits.confirmed(id, to, args, resp)
+	sent := t.loyalty.now()
+	if err := t.NetworkTransport.AppendEntries(id, poolKey(id, to), args, resp); err != nil {
+		return err
 	}
-	return err
+
+	if resp.Success && isHeartbeat(args) {
+		t.loyalty.acknowledged(id, args.Term, sent)
+	}
+	t.commits.confirmed(id, to, args, resp)
+	return nil
 }
 
 // RequestVote implements raft.Transport.
@@ -118,6 +124,8 @@ func (t raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, a
 // TimeoutNow implements raft.Transport. Raft refuses all entries until it returns, so it must not wait long for a successor that has
 // just failed. Raft does not read the response.
 func (t raftTransport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
+	t.loyalty.suspendForTransfer()
+
 	sent := make(chan error, 1)
 	go func() { sent <- t.NetworkTransport.TimeoutNow(id, poolKey(id, to), args, new(raft.TimeoutNowResponse)) }()
 	select {
@@ -136,6 +144,7 @@ func newRaftTransport(n *Node, logger hclog.Logger) raftTransport {
 	t := raftTransport{
 		moved:    &n.members.moved,
 		commits:  n.commits,
+		loyalty:  n.leases.loyalty,
 		replicas: n.replicas,
 		heartbeatTransport: trackHeartbeats(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: &raftStream{
