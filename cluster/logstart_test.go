@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/lease"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -261,6 +262,7 @@ func (f drivenFollower) sendInParts(terms string) (accepted bool) {
 		moved:              new(whereabouts),
 		replicas:           &replicas{members: new(members)},
 		commits:            newCommitNotifier(nil, true),
+		loyalty:            &loyalty{now: func() lease.Stamp { return 0 }},
 	}
 
 	entries := entriesOf(terms)
