@@ -4,7 +4,7 @@
 #   deploy/documents.sh FOLDER      bin/keystone, or the program in COMPLETER, writes the manual
 set -eu
 cd "$(dirname "$0")/.."
-"${COMPLETER:-bin/keystone}" docs "$1/docs"
+"${COMPLETER:-bin/keystone}" docs "$1/docs" >/dev/null # at a terminal, it would ask you to open a temporary folder
 cp LICENSE "$1"
 cp deploy/README.md.in "$1/README.md"
 for page in CHANGELOG.md SECURITY.md; do
