@@ -81,7 +81,14 @@ func newLeases(c *Config, nodeID string, m *members, client *rpcClient, d *disk)
 		l.glance = c.Clock
 	}
 
-	l.loyalty = &loyalty{members: m, nodeID: nodeID, now: l.now, currentTerm: l.term, lasts: l.config.AtLeast(c.Timings.Heartbeat)}
+	l.loyalty = &loyalty{
+		members:     m,
+		nodeID:      nodeID,
+		now:         l.now,
+		currentTerm: l.term,
+		lasts:       l.config.AtLeast(c.Timings.Heartbeat),
+	}
+
 	l.own.Agree(l.readBothClocks())
 	return l
 }

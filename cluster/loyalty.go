@@ -48,7 +48,9 @@ func (l *loyalty) suspendForTransfer() {
 
 func (l *loyalty) forgetEarlierTerms() {
 	if term := l.currentTerm(); term > l.term {
-		l.term, l.until, l.transferEnd = term, map[raft.ServerID]lease.Stamp{}, 0
+		l.term = term
+		l.until = map[raft.ServerID]lease.Stamp{}
+		l.transferEnd = 0
 	}
 }
 
