@@ -4,37 +4,34 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testdisk"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
+
+// roomForUnflushed is a disk size, in MiB, that holds all that the store accepts in memory while it can't write. On a
+// smaller disk, the speed of the machine would decide whether the changes fit.
+const roomForUnflushed = 64
 
 // TestFullDisk: the state machine stands still while there is no room, says so, and goes on where it was.
 func TestFullDisk(t *testing.T) {
-	disk := testdisk.New(t, 1)
+	disk := testdisk.New(t, roomForUnflushed)
 	m := newMachine(t, filepath.Join(disk.Dir, "data"))
 	m.do(&RevokeToken{Jti: "first"})
 	free := disk.Fill()
-	done := make(chan int)
+	done := make(chan struct{})
 	var over atomic.Bool
 	go func() {
-		n := 0
-		for ; !over.Load() && n < 10_000; n++ {
+		defer close(done)
+		for !over.Load() {
 			m.do(&RevokeToken{Jti: iam.NewID().String()})
 		}
-		done <- n
 	}()
 
-	for !m.fsm.Stuck() {
-		select {
-		case n := <-done:
-			t.Fatalf("the disk was not full after %d entries", n)
-		case <-time.After(time.Millisecond):
-		}
-	}
+	testwait.Until(t, "the disk is full", m.fsm.Stuck)
 
 	at := m.fsm.Applied()
 	over.Store(true)
@@ -42,12 +39,10 @@ func TestFullDisk(t *testing.T) {
 	<-done
 	m.do(&RevokeToken{Jti: "last"})
 
-	for end := time.Now().Add(time.Minute); m.fsm.Stuck() && time.Now().Before(end); { // the file follows soon
-		time.Sleep(time.Millisecond)
-	}
+	testwait.Until(t, "the file follows", func() bool { return !m.fsm.Stuck() })
 
-	if m.fsm.Stuck() || m.fatal != nil || m.fsm.Applied() <= at {
-		t.Errorf("it did not go on: stuck %t at %d of %d, %v", m.fsm.Stuck(), m.fsm.Applied(), at, m.fatal)
+	if m.fatal != nil || m.fsm.Applied() <= at {
+		t.Errorf("it did not go on: at %d of %d, %v", m.fsm.Applied(), at, m.fatal)
 	}
 
 	m.reopen()
@@ -57,7 +52,7 @@ func TestFullDisk(t *testing.T) {
 // TestStopOnAFullDisk: a state machine that stands still can be stopped, and has applied nothing then. Its file
 // stands at an earlier index, and the log leads on from there to the same state.
 func TestStopOnAFullDisk(t *testing.T) {
-	disk := testdisk.New(t, 64) // for all that is applied in memory meanwhile
+	disk := testdisk.New(t, roomForUnflushed)
 	m := newMachine(t, filepath.Join(disk.Dir, "data"))
 	free := disk.Fill()
 	var log []*raft.Log
@@ -70,9 +65,7 @@ func TestStopOnAFullDisk(t *testing.T) {
 		}
 	}()
 
-	for !m.fsm.Stuck() {
-		time.Sleep(time.Millisecond)
-	}
+	testwait.Until(t, "the disk is full", m.fsm.Stuck)
 
 	m.fsm.Stop()
 	<-ended
