@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -109,7 +110,17 @@ func (s *story) passTime(args []string) {
 	if s.node != nil {
 		s.shutDownMachine(nil)
 		s.bootMachine(nil)
+		s.awaitDailyBackup()
 	}
+}
+
+// awaitDailyBackup waits until a restarted node has made up for the backups of the skipped days. It is ready before that.
+func (s *story) awaitDailyBackup() {
+	testwait.Until(s, "the daily backup is overdue", func() bool {
+		checkup, err := s.operator.Doctor(s.Context())
+		s.ts.Check(err)
+		return !slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool { return f.Code == "backup_old" })
+	})
 }
 
 // advanceClock returns when a running node has written something at the new time, as it does on every working day.
