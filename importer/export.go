@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/access"
@@ -120,7 +119,7 @@ func Export(ctx context.Context, url string, snapshot *Snapshot, o ExportOptions
 		}
 
 		report = e.report()
-		return commit(ctx, tx)
+		return commitExport(ctx, tx)
 	})
 	if err != nil {
 		return nil, err
@@ -258,17 +257,6 @@ func (e *exporter) export(ctx context.Context, now, before *side) error {
 		ON CONFLICT (only_row) DO UPDATE SET cluster_id = excluded.cluster_id, log_index = excluded.log_index,
 			state_time = excluded.state_time, exported_at = now()`, e.cluster, int64(now.index), now.now.Std())
 	return err
-}
-
-// commit commits the transaction. If the connection is lost meanwhile, the error says that the outcome is unknown.
-func commit(ctx context.Context, tx pgx.Tx) error {
-	err := tx.Commit(ctx)
-	var refused *pgconn.PgError
-	if err == nil || errors.As(err, &refused) {
-		return err
-	}
-	return errors.New("the connection to the database was lost while committing, so the export may not have been saved. " +
-		"The database has either all of it or none of it. Run the export again")
 }
 
 func (e *exporter) report() *ExportReport {

@@ -19,8 +19,8 @@ type Follower struct {
 	Options ExportOptions
 }
 
-// Run exports until the context ends, which is not an error. It fails if the first export fails, or if retrying can't help.
-// Other errors, such as a restart of the database or a node, are retried.
+// Run exports until the context ends, which is not an error. It fails if the first export fails or is stopped,
+// or if retrying can't help. Other errors, such as a restart of the database or a node, are retried.
 func (f *Follower) Run(ctx context.Context) error {
 	last, err := f.once(ctx, nil)
 	defer func() {

@@ -58,8 +58,8 @@ func withTarget(ctx context.Context, url string, use func(*pgx.Conn) error) erro
 // targetError turns a database error into a sentence that says what to do. It leaves out PostgreSQL's details, which
 // may contain a row's values.
 func targetError(ctx context.Context, config *pgx.ConnConfig, err error) error {
-	if err == nil {
-		return nil
+	if err == nil || errors.Is(err, errUnansweredCommit) {
+		return err
 	}
 	if ctx.Err() != nil {
 		return fmt.Errorf("the export was stopped, and nothing was written: %w", ctx.Err())

@@ -56,9 +56,6 @@ const sendTimeout = time.Minute
 // firstResponseWait limits the wait for the cluster's first response, so that the import fails quickly if there is no cluster.
 const firstResponseWait = 5 * time.Second
 
-// grace is how long a request in flight may still take after the import is stopped.
-const grace = 5 * time.Second
-
 // Import reads the source and sends it to the cluster. Batches are read ahead but sent one at a time, because each names the
 // cursor that it follows. Even after an error, the report covers the batches that were committed.
 func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
@@ -370,11 +367,11 @@ func (s *sender) refusal(err error) error {
 func (s *sender) withRetries(ctx context.Context, use func(context.Context, *client.Client) error) error {
 	var since time.Time
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
-		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendTimeout)
-		forget := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
+		patient, forget := withGrace(ctx)
+		limited, cancel := context.WithTimeout(patient, sendTimeout)
 		err := use(limited, s.o.Nodes[s.node])
-		forget()
 		cancel()
+		forget()
 
 		if err == nil || ctx.Err() != nil || !isRetryable(err) {
 			return err
