@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	metrics "github.com/hashicorp/go-metrics/compat" // the library that raft writes to, which a build tag chooses
+	metrics "github.com/hashicorp/go-metrics" // the library that raft writes to
 )
 
 // RaftFigures receives raft's metrics. The names are those in raft's documentation, without the prefix "raft.": commitTime,

@@ -366,16 +366,6 @@ func TestManifests(t *testing.T) {
 	}
 }
 
-// TestPlainBuildKeepsRaftMetrics: a build tag chooses the library to which raft reports. Reading the other one finds nothing.
-func TestPlainBuildKeepsRaftMetrics(t *testing.T) {
-	for _, tags := range []string{"", "hashicorpmetrics"} {
-		linked := run(t, "go", "list", "-deps", "-tags="+tags, "../cmd/keystone")
-		if n := strings.Count(linked, "/go-metrics\n"); n != 1 {
-			t.Errorf("with the tags %q the program has %d metrics libraries", tags, n)
-		}
-	}
-}
-
 // TestBackupFolder: the packaged service can write to the folder for backups that the documentation names.
 func TestBackupFolder(t *testing.T) {
 	named := regexp.MustCompile(`--folder /var/lib/(\S+)`).FindStringSubmatch(read(t, "../docs/reference/backups.md"))
