@@ -61,6 +61,10 @@ func (r *Reader) FirstFedRow() (iam.FedRow, bool) {
 
 // CommandVersion returns the command version that the cluster has activated.
 func (r *Reader) CommandVersion() iam.CommandVersion {
+	if r.applying != nil { // the stored Meta is from before the batch, and nodes cut the log into different batches
+		return iam.CommandVersion(max(1, r.applying.Needs))
+	}
+
 	meta, err := r.meta()
 	r.fail(err)
 	return iam.CommandVersion(max(1, meta.Needs))
