@@ -43,8 +43,7 @@ type GroupInvitation struct {
 
 // NewAccountAccess is the access of somebody who creates an account with an invitation.
 type NewAccountAccess struct {
-	// Whether the account is an outsider, who can use only the applications that name one of its roles or groups. False only while an
-	// upgrade from release 0.10.0 is unfinished.
+	// Whether the account is an outsider, who can use only the applications that name one of its roles or groups.
 	IsOutsider bool `json:"is_outsider"`
 	// The client_ids of the applications that the account can use.
 	Applications []string `json:"applications"`

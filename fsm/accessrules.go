@@ -177,7 +177,7 @@ func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 	before := holdings()
 	admin, _ := tx.RoleByName(iam.RoleAdmin)
 	if slices.Contains(before, admin.ID) && hasAdmin(tx, iam.ID{}, false) {
-		mustSignIn := m.Version.Has(iam.LastAdminCanSignIn) && hasAdmin(tx, iam.ID{}, true)
+		mustSignIn := !m.Version.Predates(iam.LastAdminCanSignIn) && hasAdmin(tx, iam.ID{}, true)
 		if err := tx.Attempt(func() error {
 			change()
 			if !hasAdmin(tx, iam.ID{}, mustSignIn) {

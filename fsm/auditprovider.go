@@ -7,7 +7,7 @@ import (
 
 // providerInAudit returns iam.AuditNotes.Provider for a command that was just applied.
 func providerInAudit(tx *store.Tx, m Meta, cmd Command) string {
-	if !m.Version.Has(iam.AuditNamesProviders) {
+	if m.Version.Predates(iam.AuditNamesProviders) {
 		return ""
 	}
 

@@ -35,25 +35,6 @@ func (c *CreateClient) Validate() error {
 	return c.Client.Check()
 }
 
-func (c *CreateClient) needsVersion() uint64 { return versionOfProtocol(c.Client) }
-
-func (c *UpdateClient) needsVersion() uint64 { return versionOfProtocol(c.Client) }
-
-func (c *ImportBatch) needsVersion() uint64 {
-	needed := uint64(OldestVersion)
-	for _, row := range c.Clients {
-		needed = max(needed, versionOfProtocol(row.Client))
-	}
-	return needed
-}
-
-func versionOfProtocol(c iam.Client) uint64 {
-	if c.Protocol == iam.ProtocolSCIM {
-		return uint64(iam.SCIMClientsExist)
-	}
-	return OldestVersion
-}
-
 func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	n := c.Client
 	_, exists := tx.Client(n.ID)

@@ -66,7 +66,7 @@ func (c *RotateSecret) apply(tx *store.Tx, m Meta) (any, error) {
 
 	stolen := n.Hold == iam.HoldLockedDown && tx.IsLeakedSecret(currentSecret(n))
 	if c.Grace > 0 && !stolen {
-		if m.Version.Has(iam.GracePeriodsOverlap) && len(inGrace) > 0 {
+		if !m.Version.Predates(iam.GracePeriodsOverlap) && len(inGrace) > 0 {
 			n.OlderSecrets = inGrace
 		}
 		n.PreviousDigest, n.PreviousHash, n.PreviousSealed = n.SecretDigest, n.SecretHash, n.SealedSecret

@@ -165,7 +165,7 @@ func (c *NoteDirectoryFaults) apply(tx *store.Tx, m Meta) (any, error) {
 	if !exists {
 		return nil, noProvider()
 	}
-	if m.Version.Has(iam.ProvidersOwnAccounts) {
+	if !m.Version.Predates(iam.ProvidersOwnAccounts) {
 		p.Outages = outagesAfter(p, c.Faults, m.At)
 	}
 
@@ -256,9 +256,9 @@ func (c *NoteSubgroups) apply(tx *store.Tx, _ Meta) (any, error) {
 // NewOwner hands an account to an LDAP directory, to an OpenID or SAML provider, or with neither field to Keystone.
 type NewOwner struct {
 	Link     *iam.Link `cbor:"1,keyasint,omitempty"` // to the person's entry in a directory
-	Provider iam.ID    `cbor:"270,keyasint,omitzero" since:"11"`
+	Provider iam.ID    `cbor:"270,keyasint,omitzero"`
 	// KeepLocal, without the other fields, sets iam.Ownership.KeptLocal. An account that is local already loses nothing.
-	KeepLocal bool `cbor:"330,keyasint,omitempty" since:"11"`
+	KeepLocal bool `cbor:"330,keyasint,omitempty"`
 }
 
 // ownerOf returns the owner of an account.
@@ -385,7 +385,7 @@ func removeAddedLinks(tx *store.Tx, m Meta, u iam.User) {
 
 	imported, _ := tx.Imported(iam.ImportUser, u.ID)
 	added := slices.DeleteFunc(tx.LinksOf(u.ID), func(l iam.Link) bool {
-		isAutomatic := m.Version.Has(iam.AutomaticLinkStays) && access.WasLinkedAutomatically(&tx.Reader, u, l)
+		isAutomatic := !m.Version.Predates(iam.AutomaticLinkStays) && access.WasLinkedAutomatically(&tx.Reader, u, l)
 		return m.Version.Predates(iam.MailboxesAreClaimed) || l.LinkedAt == u.CreatedAt ||
 			slices.Contains(imported.Links, linkID(l)) || isAutomatic
 	})

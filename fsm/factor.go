@@ -234,7 +234,7 @@ type ResetFactors struct {
 	// HoldMailReset sets iam.RuleMarks.MailResetHeld, if the user had a second factor.
 	HoldMailReset bool `cbor:"1680,keyasint,omitempty"`
 	// DoubtAddress withdraws the confirmation of the user's email address; see access.AddressIsInDoubt.
-	DoubtAddress bool `cbor:"215,keyasint,omitempty" since:"11"`
+	DoubtAddress bool `cbor:"215,keyasint,omitempty"`
 }
 
 // Kind implements Command.

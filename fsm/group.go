@@ -240,7 +240,7 @@ type ChangeMembers struct {
 	Until  iam.Time             `cbor:"360,keyasint,omitempty"`
 	Source iam.MembershipSource `cbor:"361,keyasint,omitempty"` // as in CreateUser
 	// KeepTerms leaves an active membership unchanged if its terms cover Until; see iam.MembershipTerms.Covers.
-	KeepTerms bool `cbor:"215,keyasint,omitempty" since:"11"`
+	KeepTerms bool `cbor:"215,keyasint,omitempty"`
 }
 
 // MembersOutcome is the result of ChangeMembers.

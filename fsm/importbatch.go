@@ -119,12 +119,12 @@ type ImportedUser struct {
 	// MailResetHeld is access.MailboxMayBeStolen at the source.
 	MailResetHeld bool `cbor:"1690,keyasint,omitempty"`
 	// WasLinked is access.WasEverLinked at the source.
-	WasLinked bool `cbor:"185,keyasint,omitempty" since:"11"`
+	WasLinked bool `cbor:"185,keyasint,omitempty"`
 	// DisabledBy is for iam.Imported.DisabledBy.
-	DisabledBy []string `cbor:"440,keyasint,omitempty" since:"11"`
+	DisabledBy []string `cbor:"440,keyasint,omitempty"`
 	// Organization is nil if the source does not say. Administers says that the user is one of its administrators.
-	Organization *NamedOrganization `cbor:"441,keyasint,omitzero" since:"11"`
-	Administers  bool               `cbor:"442,keyasint,omitempty" since:"11"`
+	Organization *NamedOrganization `cbor:"441,keyasint,omitzero"`
+	Administers  bool               `cbor:"442,keyasint,omitempty"`
 	// TellsExtension says that the row has a phone number, a locale or attributes, even if they are empty.
 	TellsExtension bool `cbor:"2250,keyasint,omitempty"`
 }
@@ -139,7 +139,7 @@ type ImportedClient struct {
 	RuleRoles  []string `cbor:"70,keyasint,omitempty"`
 	RuleGroups []string `cbor:"71,keyasint,omitempty"`
 	// Organization is the name of the organization whose directory the client is.
-	Organization string `cbor:"441,keyasint,omitempty" since:"11"`
+	Organization string `cbor:"441,keyasint,omitempty"`
 }
 
 // ImportedKey names a row by its id at the source.

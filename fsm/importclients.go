@@ -279,7 +279,7 @@ func (b *importing) dropEndedSecrets(old iam.Client, c *iam.Client) (refusesRow 
 
 	isDropped := !bytes.Equal(sent, currentSecret(*c))
 	hadSecret := currentSecret(old) != nil || old.SecretHash == iam.WithheldHash
-	if !isDropped || !hadSecret || !b.m.Version.Has(iam.ReplacedSecretsStayOut) {
+	if !isDropped || !hadSecret || b.m.Version.Predates(iam.ReplacedSecretsStayOut) {
 		return false
 	}
 

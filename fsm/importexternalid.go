@@ -9,7 +9,7 @@ import (
 // followExternalID corrects the merged user u: an external ID that was set here, as by SCIM, stays until the source
 // changes its own.
 func (b *importing) followExternalID(u *iam.User, old iam.User, theirs string, rec *iam.Imported) {
-	if theirs == "" || !b.m.Version.Has(iam.OwnExternalIDsStay) {
+	if theirs == "" || b.m.Version.Predates(iam.OwnExternalIDsStay) {
 		return
 	}
 

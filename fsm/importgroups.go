@@ -18,9 +18,9 @@ type ImportedGroup struct {
 
 	Posix iam.PosixChoice `cbor:"600,keyasint,omitzero"`
 	// Organization is set for the group org/NAME.
-	Organization *ImportedOrganization `cbor:"441,keyasint,omitzero" since:"11"`
+	Organization *ImportedOrganization `cbor:"441,keyasint,omitzero"`
 	// CreatesOrganization says that the organization in a name such as org/NAME/GROUP is created if it is unknown.
-	CreatesOrganization bool `cbor:"442,keyasint,omitempty" since:"11"`
+	CreatesOrganization bool `cbor:"442,keyasint,omitempty"`
 }
 
 // StandIn is the id by which an imported row refers to a role or a group until the batch has looked its name up.

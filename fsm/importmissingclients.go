@@ -45,7 +45,7 @@ func keepMissingClientDisabled(tx *store.Tx, id iam.ID) {
 func (b *importing) dateMissingClient(id iam.ID) {
 	rec, known := b.known(iam.ImportClient, id)
 	isDated := rec.AwaitsSince != 0
-	if !known || isDated == b.batch.DeletesLater || !b.m.Version.Has(iam.AwaitedDeletionsAreDated) {
+	if !known || isDated == b.batch.DeletesLater || b.m.Version.Predates(iam.AwaitedDeletionsAreDated) {
 		return
 	}
 

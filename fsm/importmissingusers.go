@@ -25,7 +25,7 @@ func (b *importing) recordDelayedDeletion(account BlockedAccount) {
 	}
 
 	rec.AwaitsDeletion = true
-	if b.m.Version.Has(iam.AwaitedDeletionsAreDated) {
+	if !b.m.Version.Predates(iam.AwaitedDeletionsAreDated) {
 		rec.AwaitsSince = b.m.At
 	}
 	b.remember(rec)
@@ -82,7 +82,7 @@ func (b *importing) freeAddress(address string) (isFree bool) {
 	rec, _ := b.known(iam.ImportUser, old.ID)
 	isMissing := (rec.Missing || rec.AwaitsDeletion) && old.SuspendedBy(iam.DoubtOfImport)
 	isProtected := old.Fed || (old.Superuser && !b.batch.Superusers)
-	if !isMissing || isProtected || b.takesRest || !b.m.Version.Has(iam.MissingUsersYieldAddresses) {
+	if !isMissing || isProtected || b.takesRest || b.m.Version.Predates(iam.MissingUsersYieldAddresses) {
 		return false
 	}
 

@@ -212,7 +212,7 @@ func makerInAudit(tx *store.Tx, maker iam.ID) string {
 func (c *AcceptInvitation) createAccount(tx *store.Tx, m Meta, i iam.Invitation) error {
 	u := c.newUser()
 	u.Groups, u.ExpiresAt = i.Groups, i.Until
-	u.Outsider = m.Version.Has(iam.InvitedAreOutsiders)
+	u.Outsider = !m.Version.Predates(iam.InvitedAreOutsiders)
 	settings, _ := tx.Settings()
 	if role, exists := tx.RoleByName(settings.DefaultRole); exists {
 		u.Roles = []iam.ID{role.ID}

@@ -130,7 +130,7 @@ func dropMembershipsFrom(tx *store.Tx, m Meta, user, provider iam.ID) {
 // that writes the user afterwards must first call reloadMemberships.
 func deleteLink(tx *store.Tx, m Meta, user, provider iam.ID) {
 	dropMembershipsFrom(tx, m, user, provider) // first, because only the link says which roles a directory gave
-	if m.Version.Has(iam.LinksAreRemembered) {
+	if !m.Version.Predates(iam.LinksAreRemembered) {
 		rememberLinks(tx, user)
 	}
 	tx.DeleteLink(user, provider)

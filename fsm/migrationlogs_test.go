@@ -21,7 +21,7 @@ import (
 // entries of the audit log, to which today's rules write more. The leader signs and trims the log again.
 var mayFlip = []Kind{kindSignAudit, kindTrimAudit}
 
-// TestOldLogsKeepTheirFacts replays the recorded logs that begin below OldestVersion. Their state hashes differ today,
+// TestOldLogsKeepTheirFacts replays the recorded logs that begin below oldestExactVersion. Their state hashes differ today,
 // because of audit entries, counters and marks. All else must hold: if it doesn't, a rule needs an iam.Migration.
 //
 // testdata/oldfacts.txt.gz comes from the last program that reached the recorded state hashes. It lacks logs that

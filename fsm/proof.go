@@ -36,7 +36,7 @@ type Proof struct {
 	// GoogleDomain is for iam.Link.
 	GoogleDomain string `cbor:"1962,keyasint,omitempty"`
 	// GuestFrom becomes iam.Link.GuestFrom.
-	GuestFrom string `cbor:"185,keyasint,omitempty" since:"11"`
+	GuestFrom string `cbor:"185,keyasint,omitempty"`
 }
 
 // The methods of a Proof.

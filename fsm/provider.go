@@ -60,7 +60,7 @@ func (c *PutProvider) apply(tx *store.Tx, m Meta) (any, error) {
 
 	p.CreatedAt, p.Version, p.SignOut = m.At, m.Index, nil
 	p.Faults, p.Outages = old.Faults, old.Outages
-	p.HasInherited = m.Version.Has(iam.ProvidersOwnAccounts) && p.MayOwnAccounts() && (old.HasInherited || !exists)
+	p.HasInherited = !m.Version.Predates(iam.ProvidersOwnAccounts) && p.MayOwnAccounts() && (old.HasInherited || !exists)
 	p.Brake = old.Brake
 	p.Brake.Confirmed = false // other people may be missing with the new settings
 	if exists {
@@ -72,7 +72,7 @@ func (c *PutProvider) apply(tx *store.Tx, m Meta) (any, error) {
 }
 
 func mayChangeIssuer(tx *store.Tx, m Meta, p iam.Provider) bool {
-	isUnused := m.Version.Has(iam.UnusedIssuersChange) && len(tx.LinksTo(p.ID, 1)) == 0
+	isUnused := !m.Version.Predates(iam.UnusedIssuersChange) && len(tx.LinksTo(p.ID, 1)) == 0
 	isAddress := !m.Version.Predates(iam.DirectoriesCanMove) && p.Kind == iam.ProviderLDAP
 	return isUnused || isAddress
 }
@@ -320,7 +320,7 @@ func beginSignOut(tx *store.Tx, m Meta, old, p iam.Provider) *iam.ProviderSignOu
 	return advanceSignOut(tx, m, p, iam.ProviderSignOut{
 		Kind:            kind,
 		DropMemberships: drops,
-		OnlyOutsiders:   m.Version.Has(iam.ProvidersOwnAccounts) && onlyDropsOrganizations(old, p),
+		OnlyOutsiders:   !m.Version.Predates(iam.ProvidersOwnAccounts) && onlyDropsOrganizations(old, p),
 	})
 }
 
@@ -333,7 +333,7 @@ func onlyDropsOrganizations(old, p iam.Provider) bool {
 
 // withOwnTenants prepares two versions of a provider for a comparison of whom they admit.
 func withOwnTenants(m Meta, old, p iam.Provider) (iam.Provider, iam.Provider) {
-	if !m.Version.Has(iam.OwnTenantIsListed) {
+	if m.Version.Predates(iam.OwnTenantIsListed) {
 		return old, p
 	}
 	return old.WithOwnTenant(), p.WithOwnTenant()

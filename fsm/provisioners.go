@@ -14,7 +14,7 @@ import (
 // setProvisioner names the actor in an account that a SCIM request writes. A person who makes one change by hand does
 // not replace a directory that still runs. The caller writes u.
 func setProvisioner(tx *store.Tx, m Meta, old iam.User, u *iam.User, source iam.MembershipSource) {
-	if source != iam.SourceSCIM || u.DirectoryName == "" || !m.Version.Has(iam.ProvisionersAreRecorded) {
+	if source != iam.SourceSCIM || u.DirectoryName == "" || m.Version.Predates(iam.ProvisionersAreRecorded) {
 		return
 	}
 
@@ -44,7 +44,7 @@ func personOfActor(tx *store.Tx, actor string) (iam.User, bool) {
 // presumeProvisioners stands in for the record that earlier releases have not kept.
 func presumeProvisioners(tx *store.Tx, m Meta) {
 	marks := tx.RuleMarks(iam.ProvisionersMark)
-	if !tx.HasDirectoryNames() || len(marks.Provisioners.Presumed) > 0 || !m.Version.Has(iam.ProvisionersAreRecorded) {
+	if !tx.HasDirectoryNames() || len(marks.Provisioners.Presumed) > 0 {
 		return
 	}
 

@@ -128,34 +128,15 @@ func TestAPersonProvisionsWhileTheyMay(t *testing.T) {
 	c.wantLimitsFromNow(l)
 }
 
-func TestProvisionersAreNotRecordedAtTheOldVersion(t *testing.T) {
-	c := newCompany(t, OldestVersion)
-	entra := c.addDirectory(2, "entra")
-	c.provision(entra.ClientID, iam.Link{User: bob})
-	c.do(&Activate{Version: OldestVersion})
-
-	c.view(func(r *store.Reader) {
-		u, _ := r.User(bob)
-		if presumed := r.RuleMarks(iam.ProvisionersMark).Provisioners.Presumed; u.Provisioner != "" || presumed != nil {
-			t.Errorf("the provisioner is %q, and %v are presumed", u.Provisioner, presumed)
-		}
-	})
-
-	entra.Protocol = iam.ProtocolSCIM
-	if Needs(&CreateClient{Client: entra}) != Version() {
-		t.Error("a node of the last release would get a SCIM client")
-	}
-}
-
 func TestAccountsFromBeforeTheRecord(t *testing.T) {
 	upgraded := func(t *testing.T) (c *company, entra, script iam.Client, quiet, changed iam.Link) {
-		c = newCompany(t, OldestVersion)
+		c = newCompany(t, uint64(iam.ProvisionersAreRecorded)-1)
 		entra, script = c.addDirectory(2, "entra"), c.addDirectory(3, "script")
 		quiet, changed = c.hire(3, ourTenant), c.hire(4, ourTenant)
 		c.provision(entra.ClientID, quiet)
 		c.provision(entra.ClientID, changed)
 
-		c.do(&Activate{Version: Version()})
+		c.do(&Activate{Version: OldestVersion})
 		c.do(&InheritAccounts{Provider: c.p.ID})
 		c.do(&ConfirmSignIn{Link: quiet})
 		c.now = c.now.Add(40 * oneDay)

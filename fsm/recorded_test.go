@@ -30,6 +30,9 @@ var recordTo = flag.String("record", "", "write the logs that the tests apply, w
 // Longer logs test limits by repetition, and are cut so that the recording stays small.
 const maxRecordedEntries, maxRecordedEntry = 300, 8 << 10
 
+// oldestExactVersion is the lowest command version of whose rules none has been deleted.
+const oldestExactVersion = 10
+
 type recording struct {
 	Version uint64 // of the release's commands
 	Logs    []recordedLog
@@ -54,7 +57,7 @@ type entryOutcome struct {
 }
 
 // TestRecordedLogs fails if a command of a released version has another outcome today. Never record again to make it pass:
-// give the new rule an iam.VersionRule. Logs that begin below OldestVersion are left to TestOldLogsKeepTheirFacts.
+// give the new rule an iam.VersionRule. Logs that begin below oldestExactVersion are left to TestOldLogsKeepTheirFacts.
 func TestRecordedLogs(t *testing.T) {
 	need.FullRun(t, "replays the logs of every release")
 	files, err := filepath.Glob("testdata/releases/*.gob.gz")
@@ -67,7 +70,7 @@ func TestRecordedLogs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			release, empty, accepted := readRecording(t, file), start(t), map[Kind]bool{}
 			for _, log := range release.Logs {
-				if log.Needs < OldestVersion {
+				if log.Needs < oldestExactVersion {
 					continue
 				}
 

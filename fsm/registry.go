@@ -127,17 +127,17 @@ var registry = map[Kind]registration{
 	kindDeleteProvider: command[DeleteProvider](),
 	kindLinkIdentity:   command[LinkIdentity](),
 	kindUnlinkIdentity: command[UnlinkIdentity](),
-	kindExcludeGuest:   command[ExcludeGuest]().since(11),
+	kindExcludeGuest:   command[ExcludeGuest](),
 
-	kindFollowProvider:  command[FollowProvider]().since(11),
-	kindConfirmSignIn:   command[ConfirmSignIn]().since(11),
-	kindInheritAccounts: command[InheritAccounts]().since(11),
+	kindFollowProvider:  command[FollowProvider](),
+	kindConfirmSignIn:   command[ConfirmSignIn](),
+	kindInheritAccounts: command[InheritAccounts](),
 
 	kindContinueSignOut: command[ContinueSignOut](),
 
-	kindPutOrganization:             command[PutOrganization]().since(11),
-	kindDeleteOrganization:          command[DeleteOrganization]().since(11),
-	kindContinueOrganizationSignOut: command[ContinueOrganizationSignOut]().since(11),
+	kindPutOrganization:             command[PutOrganization](),
+	kindDeleteOrganization:          command[DeleteOrganization](),
+	kindContinueOrganizationSignOut: command[ContinueOrganizationSignOut](),
 
 	kindPutStream:    command[PutStream](),
 	kindMoveStream:   command[MoveStream](),
@@ -224,10 +224,10 @@ var registry = map[Kind]registration{
 
 	kindRecordAlerts: command[RecordAlerts](),
 
-	kindListUndoneChanges:   command[ListUndoneChanges]().since(11),
-	kindSettleUndoneChanges: command[SettleUndoneChanges]().since(11),
+	kindListUndoneChanges:   command[ListUndoneChanges](),
+	kindSettleUndoneChanges: command[SettleUndoneChanges](),
 
-	kindChangeProviderTokens: command[ChangeProviderTokens]().since(11),
+	kindChangeProviderTokens: command[ChangeProviderTokens](),
 
 	kindEraseResults: command[EraseResults](),
 

@@ -47,7 +47,7 @@ func noteReplacedSecrets(tx *store.Tx, m Meta, old, next iam.Client) {
 	} else if bytes.Equal(currentSecret(old), latest) && len(secretsOf(old)) == len(secretsOf(next)) {
 		return
 	}
-	if !m.Version.Has(iam.ReplacedSecretsStayOut) {
+	if m.Version.Predates(iam.ReplacedSecretsStayOut) {
 		return
 	}
 
@@ -84,7 +84,7 @@ func ReplacedSecretError() error {
 
 // checkNotReplaced refuses to give a client a secret back. A new client is passed without its secret.
 func checkNotReplaced(tx *store.Tx, m Meta, c iam.Client, secret []byte) error {
-	if WasReplaced(&tx.Reader, c, secret) && m.Version.Has(iam.ReplacedSecretsStayOut) {
+	if WasReplaced(&tx.Reader, c, secret) && !m.Version.Predates(iam.ReplacedSecretsStayOut) {
 		return ReplacedSecretError()
 	}
 	return nil
@@ -96,7 +96,7 @@ func (b *importing) dropReplacedSecrets(old iam.Client, c *iam.Client) {
 	here.ID = c.ID
 	here.ClientID = c.ClientID
 	returns := func(secret []byte) bool {
-		return WasReplaced(&b.tx.Reader, here, secret) && b.m.Version.Has(iam.ReplacedSecretsStayOut)
+		return WasReplaced(&b.tx.Reader, here, secret) && !b.m.Version.Predates(iam.ReplacedSecretsStayOut)
 	}
 
 	removeOldSecretsIf(c, func(secret []byte) bool { return !hasSecret(old, secret) && returns(secret) })

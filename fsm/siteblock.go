@@ -21,7 +21,7 @@ type BlockUser struct {
 	// Arriving allows the block of somebody whom a feed is about to bring.
 	Arriving bool `cbor:"760,keyasint,omitempty"`
 	// FalseAlarm also lifts a lock-down at this site that the center has not taken over.
-	FalseAlarm bool `cbor:"200,keyasint,omitempty" since:"11"`
+	FalseAlarm bool `cbor:"200,keyasint,omitempty"`
 }
 
 // Kind implements Command.

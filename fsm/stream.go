@@ -16,7 +16,7 @@ type PutStream struct {
 	// Replay sets the cursor to that of Stream, so that the entries after it are sent, or sent again.
 	Replay bool `cbor:"3,keyasint,omitempty"`
 	// Replaced are the SHA-256 digests of the secrets that a webhook gives up; see WasReplacedInWebhook.
-	Replaced [][]byte `cbor:"195,keyasint,omitempty" since:"11"`
+	Replaced [][]byte `cbor:"195,keyasint,omitempty"`
 }
 
 // Kind implements Command.
@@ -96,7 +96,7 @@ func olderSecretsOfStream(m Meta, old, next iam.Stream) []iam.OldSecret {
 	if bytes.Equal(old.OldSecret, next.OldSecret) {
 		return old.OlderSecrets
 	}
-	if inGrace := iam.MakeRoomInGrace(old.OldSecrets(), m.At); len(inGrace) > 0 && m.Version.Has(iam.GracePeriodsOverlap) {
+	if inGrace := iam.MakeRoomInGrace(old.OldSecrets(), m.At); len(inGrace) > 0 && !m.Version.Predates(iam.GracePeriodsOverlap) {
 		return inGrace
 	}
 	return nil

@@ -38,17 +38,6 @@ func (c *CreateUser) Validate() error {
 	return checkUser(c.User)
 }
 
-func (c *CreateUser) needsVersion() uint64 { return versionOfHolder(c.User.Holder) }
-
-func (c *UpdateUser) needsVersion() uint64 { return versionOfHolder(c.User.Holder) }
-
-func versionOfHolder(h iam.Holder) uint64 {
-	if h == iam.HolderRecovered || h == iam.HolderUserName {
-		return uint64(iam.LinkOriginsAreRecorded)
-	}
-	return OldestVersion
-}
-
 // settleUser sets the derived fields of a changed user, whoever makes the change. old is zero for a new user.
 func settleUser(tx *store.Tx, m Meta, old iam.User, u *iam.User) {
 	if u.Email == "" {
@@ -119,7 +108,7 @@ func (c *CreateUser) apply(tx *store.Tx, m Meta) (any, error) {
 		u.OwningDirectory = ownerOf(tx, m, u).Directory
 	}
 	settleUser(tx, m, iam.User{}, &u)
-	if c.Link != nil && m.Version.Has(iam.ProvidersOwnAccounts) {
+	if c.Link != nil && !m.Version.Predates(iam.ProvidersOwnAccounts) {
 		if p, _ := tx.Provider(c.Link.Provider); p.MayOwnAccounts() {
 			u.Ownership = newOwnership(p, m)
 		}
@@ -176,13 +165,13 @@ type UpdateUser struct {
 	// Inferred says that the user loses roles or groups only because their provider no longer shows these groups.
 	Inferred bool `cbor:"1190,keyasint,omitempty"`
 	// Reported is set if the email address follows another system.
-	Reported *AddressReport `cbor:"185,keyasint,omitempty" since:"11"`
+	Reported *AddressReport `cbor:"185,keyasint,omitempty"`
 	// EndsLockDown allows enabling a locked-down user, whose credentials were replaced or have not been stolen.
-	EndsLockDown bool `cbor:"200,keyasint,omitempty" since:"11"`
+	EndsLockDown bool `cbor:"200,keyasint,omitempty"`
 	// FalseAlarm tells the audit log that the lock-down ends without new credentials.
-	FalseAlarm bool `cbor:"230,keyasint,omitempty" since:"11"`
+	FalseAlarm bool `cbor:"230,keyasint,omitempty"`
 	// Confirms says that an administrator confirms the person in place of the provider that owns their account.
-	Confirms bool `cbor:"270,keyasint,omitempty" since:"11"`
+	Confirms bool `cbor:"270,keyasint,omitempty"`
 }
 
 // Kind implements Command.
@@ -204,7 +193,7 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	if err := unchanged(c.IfVersion, old.Version); err != nil {
 		return nil, err
 	}
-	if old.Hold == iam.HoldLockedDown && c.User.Active && !c.EndsLockDown && m.Version.Has(iam.LockDownStays) {
+	if old.Hold == iam.HoldLockedDown && c.User.Active && !c.EndsLockDown && !m.Version.Predates(iam.LockDownStays) {
 		return nil, iam.StillLockedDown()
 	}
 	u := c.User
@@ -308,7 +297,7 @@ func keepAnAdmin(tx *store.Tx, m Meta, old, u iam.User) error {
 		return nil
 	}
 
-	mustSignIn := m.Version.Has(iam.LastAdminCanSignIn) && access.HasWayToSignIn(&tx.Reader, old)
+	mustSignIn := !m.Version.Predates(iam.LastAdminCanSignIn) && access.HasWayToSignIn(&tx.Reader, old)
 	switch {
 	case hasAdmin(tx, old.ID, mustSignIn):
 		return nil

@@ -14,7 +14,7 @@ func rememberFreedUsernames(tx *store.Tx, m Meta, before *store.Reader, users []
 			continue
 		}
 
-		if _, inUse := tx.UserByUsername(old.Username); !inUse && m.Version.Has(iam.FreedUsernamesAreRemembered) {
+		if _, inUse := tx.UserByUsername(old.Username); !inUse && !m.Version.Predates(iam.FreedUsernamesAreRemembered) {
 			tx.PutRuleMarks(access.FreedUsernameMark(old))
 		}
 

@@ -96,7 +96,7 @@ func (c *LockDownUser) apply(tx *store.Tx, m Meta) (any, error) {
 
 	if old.Fed { // only the center disables it
 		ended := blockUser(tx, m, old, iam.Block{Reason: "locked down"})
-		if m.Version.Has(iam.LockDownStays) {
+		if !m.Version.Predates(iam.LockDownStays) {
 			markSiteLockDown(tx, old.ID, m.At)
 		}
 		endMadeCredentials(tx, m, old.ID, begun)

@@ -10,7 +10,7 @@ import (
 )
 
 // version is this build's command version. Raise it once per release that adds a command, a command field or a rule of apply.
-const version = 11
+const version = 12
 
 // OldestVersion is the command version of the release before this one, whose rules this build knows too. No cluster
 // serves below it. Every new entry asks for at least this version, so none is spared an iam.Migration.
@@ -68,7 +68,9 @@ func (c *Activate) Validate() error {
 // apply starts a sweep for rows left by older versions. It need not store the version, which is recorded for every entry.
 func (*Activate) apply(tx *store.Tx, m Meta) (any, error) {
 	tx.BeginSweep(0)
-	presumeProvisioners(tx, m)
+	if m.Version == iam.CommandVersion(iam.ProvisionersAreRecorded) { // all older data passes through OldestVersion
+		presumeProvisioners(tx, m)
+	}
 	return nil, nil
 }
 
@@ -87,7 +89,7 @@ func (f *FSM) understands(meta store.Meta) error {
 
 // A node stops at a log entry with a field that it does not know. So a new field declares its command version in a tag:
 //
-//	Outsider bool `cbor:"194,keyasint,omitempty" since:"11"`
+//	Example bool `cbor:"500,keyasint,omitempty" since:"12"`
 //
 // The tag holds in every command that carries the field, at any depth.
 

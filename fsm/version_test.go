@@ -57,11 +57,19 @@ func TestNewEntriesAreSparedNoRule(t *testing.T) {
 	}
 }
 
-func TestNewHoldersNeedTheirVersion(t *testing.T) {
-	for _, holder := range []iam.Holder{iam.HolderRecovered, iam.HolderUserName} {
-		u := iam.User{Holder: holder}
-		if Needs(&CreateUser{User: u}) != Version() || Needs(&UpdateUser{User: u}) != Version() {
-			t.Errorf("a node of the previous release may get the holder %d", holder)
+// Nodes cut the log into different batches, so a rule must not depend on the version with which a batch has begun.
+func TestReaderSeesAnActivationInItsBatch(t *testing.T) {
+	m := start(t)
+	m.atVersion(OldestVersion)
+
+	err := m.store.DryRun(func(tx *store.Tx) error {
+		_, err := m.fsm.applyEntry(tx, m.entry(Origin{}, &Activate{Version: Version()}))
+		if got := tx.CommandVersion(); got != version {
+			t.Errorf("the next entry would see version %d", got)
 		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }

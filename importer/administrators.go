@@ -2,12 +2,11 @@ package importer
 
 import (
 	"github.com/keystone-auth/keystone/importer/schema"
-	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // barsAdministrators tells whether the cluster must keep a database's people out of its own protected roles and groups.
 func (s *Sender) barsAdministrators() bool {
-	if s.Source == nil || !s.Commands.Has(iam.ImportsNameAdministrators) {
+	if s.Source == nil {
 		return false
 	}
 

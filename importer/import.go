@@ -17,7 +17,6 @@ import (
 	"github.com/keystone-auth/keystone/importer/internal/grace"
 	"github.com/keystone-auth/keystone/importer/schema"
 	"github.com/keystone-auth/keystone/importer/source"
-	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
@@ -165,8 +164,6 @@ type Sender struct {
 	Report  *Report
 	pace    pace
 	Source  *Source // nil for a file
-	// Commands is the cluster's command version. It stays 0 for a file.
-	Commands iam.CommandVersion
 	// ExpectedSuspensions counts the suspensions of the whole run. It is 0 until announceSuspensions has counted them.
 	ExpectedSuspensions int
 	// missing are the users to suspend at the end; see findMissing.
@@ -186,7 +183,7 @@ type Sender struct {
 func (s *Sender) begin(ctx context.Context) (from source.Position, err error) {
 	if s.State, err = s.Ask(ctx); err == nil && s.Source != nil && !s.Source.goesOn {
 		doubt, failed := s.DoubtVanished(ctx)
-		err = cmp.Or(failed, doubt, s.AskCommandVersion(ctx))
+		err = cmp.Or(failed, doubt, s.CheckPermissions(ctx))
 	}
 	if err != nil || s.Options.DryRun {
 		return from, err

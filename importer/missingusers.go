@@ -32,11 +32,10 @@ func (s *Sender) user(ctx context.Context, id string) (u api.User, err error) {
 	return u, s.Refusal(err)
 }
 
-// AskCommandVersion updates Commands.
-func (s *Sender) AskCommandVersion(ctx context.Context) error {
+// CheckPermissions fails early for a caller whom the cluster would refuse halfway.
+func (s *Sender) CheckPermissions(ctx context.Context) error {
 	err := s.WithRetries(ctx, func(ctx context.Context, c *client.Client) error {
-		cluster, err := c.Cluster(ctx)
-		s.Commands = iam.CommandVersion(cluster.Commands)
+		_, err := c.Cluster(ctx)
 		return err
 	})
 	if client.CodeOf(err) == string(iam.InsufficientScope) {

@@ -257,7 +257,7 @@ func (a *API) unblockUser(ctx context.Context, x *engine.Exchange, _ engine.Noth
 		user.ID, err = id, nil
 	}
 	if err == nil {
-		falseAlarm := x.Query("false_alarm") == "true" && a.State.CommandVersion().Has(iam.LockDownStays)
+		falseAlarm := x.Query("false_alarm") == "true"
 		_, err = a.Follower.Block(ctx, x.Origin(), fsm.BlockUser{User: user.ID, Lift: true, FalseAlarm: falseAlarm})
 	}
 	return api.Message{Message: "Block lifted successfully"}, err

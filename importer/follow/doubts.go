@@ -188,9 +188,6 @@ func (y *syncer) report(ctx context.Context, state string) {
 	}
 
 	_, err := y.send.Send(ctx, api.ImportRequest{Cursor: cursor, Sync: &y.reported})
-	if err == nil && !y.send.Commands.Has(iam.ImportsNameAdministrators) { // a sync may outlast an upgrade
-		err = y.send.AskCommandVersion(ctx)
-	}
 
 	y.isDisplaced = y.recovers() && errors.Is(err, importer.ErrElsewhere)
 	if !y.isDisplaced && err != nil && !errors.Is(ctx.Err(), context.Canceled) {

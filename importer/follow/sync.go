@@ -203,7 +203,7 @@ func (y *syncer) resume(ctx context.Context) (err error) {
 		return errors.New("the import of this source has not finished: run keystone import until it completes, and then keystone sync")
 	}
 
-	if err := y.send.AskCommandVersion(ctx); err != nil {
+	if err := y.send.CheckPermissions(ctx); err != nil {
 		return err
 	}
 

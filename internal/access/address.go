@@ -46,7 +46,7 @@ func SameMailbox(a, b string) bool {
 // providerOfAddress, it maps no letters, so that all nodes agree.
 func UserByMailbox(r *store.Reader, address string) (iam.User, bool) {
 	u, found := r.UserByEmail(address)
-	if found || !r.CommandVersion().Has(iam.MailboxesHaveOneAccount) {
+	if found || r.CommandVersion().Predates(iam.MailboxesHaveOneAccount) {
 		return u, found
 	}
 

@@ -15,7 +15,7 @@ func AwaitsProvider(r *store.Reader, u iam.User) bool {
 	if u.DirectoryName == "" || u.PasswordHash != iam.UnusableHash || u.Ownership.KeptLocal || !OwnerOf(r, u).IsLocal() {
 		return false
 	}
-	if !r.CommandVersion().Has(iam.AutomaticLinkStays) { // a reset of second factors still removes the automatic link
+	if r.CommandVersion().Predates(iam.AutomaticLinkStays) { // a reset of second factors still removes the automatic link
 		return len(r.LinksOf(u.ID)) == 0
 	}
 	return !WasEverLinked(r, u)

@@ -52,7 +52,7 @@ func hadOutsiders(r *store.Reader) bool { return r.RuleMarks(iam.ID{}).HadOutsid
 
 // Newcomer returns the access of an account that an invitation to these groups would create now.
 func Newcomer(r *store.Reader, groups []iam.ID) iam.User {
-	u := iam.User{Groups: groups, Outsider: r.CommandVersion().Has(iam.InvitedAreOutsiders)}
+	u := iam.User{Groups: groups, Outsider: !r.CommandVersion().Predates(iam.InvitedAreOutsiders)}
 	settings, _ := r.Settings()
 	if role, exists := r.RoleByName(settings.DefaultRole); exists {
 		u.Roles = []iam.ID{role.ID}

@@ -166,7 +166,7 @@ func (p *Protection) isSudoGroup(group iam.ID) bool {
 
 // ProtectedByRADIUS returns the groups and roles that are protected because a client lets them administer devices.
 func ProtectedByRADIUS(r *store.Reader, c iam.Client) []iam.ID {
-	if c.RADIUS == nil || !r.CommandVersion().Has(iam.DeviceAdministratorsAreProtected) {
+	if c.RADIUS == nil || r.CommandVersion().Predates(iam.DeviceAdministratorsAreProtected) {
 		return nil
 	}
 	return c.DeviceAdministrators()

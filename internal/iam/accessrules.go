@@ -21,8 +21,8 @@ type AccessRules struct {
 
 	// The holders of AdmittedRoles and the members of AdmittedGroups may use the application, even if they are
 	// outsiders. Unlike the allowed ones, these lists keep nobody else out.
-	AdmittedRoles  []ID `cbor:"191,keyasint,omitempty" since:"11"`
-	AdmittedGroups []ID `cbor:"192,keyasint,omitempty" since:"11"`
+	AdmittedRoles  []ID `cbor:"191,keyasint,omitempty"`
+	AdmittedGroups []ID `cbor:"192,keyasint,omitempty"`
 
 	// KeycloakTokens gives the application's tokens the claims and the form of Keycloak's.
 	KeycloakTokens bool `cbor:"390,keyasint,omitempty"`

@@ -41,7 +41,7 @@ type AuditNotes struct {
 	Requests string `cbor:"5,keyasint,omitempty"`
 	Routine  bool   `cbor:"6,keyasint,omitempty"` // the entry continues or repeats another one
 	// Provider is the name of the identity provider of a sign-in, a link or a new account.
-	Provider string `cbor:"300,keyasint,omitempty" since:"11"`
+	Provider string `cbor:"300,keyasint,omitempty"`
 }
 
 // BlockedBy returns the notes with the account that kept a person from signing in. The log stores no names, so Detail

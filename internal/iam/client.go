@@ -54,7 +54,7 @@ type Client struct {
 	// PreviousHash is the imported secret before the last rotation, as PreviousDigest.
 	PreviousHash string `cbor:"29,keyasint,omitempty"`
 	// OlderSecrets were still in their grace periods at the last rotation.
-	OlderSecrets []OldSecret `cbor:"195,keyasint,omitempty" since:"11"`
+	OlderSecrets []OldSecret `cbor:"195,keyasint,omitempty"`
 	// How the client's tokens are written, for services whose verifiers do not take the usual ones.
 	TokenFormat    string `cbor:"30,keyasint,omitempty"` // one of TokenFormats; "" = the cluster's
 	TokenAlgorithm string `cbor:"31,keyasint,omitempty"` // one of ClientAlgorithms; "" = the cluster's
@@ -96,7 +96,7 @@ type Client struct {
 	Linux bool `cbor:"630,keyasint,omitempty"`
 
 	// Organization makes the client the directory of that organization; see Agent. It never changes.
-	Organization ID `cbor:"350,keyasint,omitzero" since:"11"`
+	Organization ID `cbor:"350,keyasint,omitzero"`
 
 	// Workload authenticates as the client in place of a secret.
 	Workload *Workload `cbor:"470,keyasint,omitempty"`

@@ -26,7 +26,7 @@ type ProviderSignOut struct {
 	// groups until they sign in with it again.
 	DropMemberships bool `cbor:"360,keyasint,omitempty"`
 	// OnlyOutsiders spares the people whose organization the provider still admits.
-	OnlyOutsiders bool `cbor:"270,keyasint,omitempty" since:"11"`
+	OnlyOutsiders bool `cbor:"270,keyasint,omitempty"`
 }
 
 // Holder records who controls an account whose email address is not verified.
@@ -41,9 +41,9 @@ const (
 	// addresses, or an administrator has withdrawn its verification.
 	HolderEntered Holder = 3
 	// HolderRecovered says that the account was taken back from a thief, who may have set its address or may read its
-	// mailbox. It needs command version 11.
+	// mailbox.
 	HolderRecovered Holder = 4
-	// HolderUserName says that SCIM has sent no address, so that its userName serves as one. It needs command version 11.
+	// HolderUserName says that SCIM has sent no address, so that its userName serves as one.
 	HolderUserName Holder = 5
 )
 

@@ -146,9 +146,9 @@ type FedGroup struct {
 
 	Posix PosixChoice `cbor:"600,keyasint,omitzero"`
 
-	Organization ID `cbor:"401,keyasint,omitzero" since:"11"` // as in Group
+	Organization ID `cbor:"401,keyasint,omitzero"` // as in Group
 	// StandsFor is set in the group org/NAME, which has the ID of its organization.
-	StandsFor *FedOrganization `cbor:"402,keyasint,omitempty" since:"11"`
+	StandsFor *FedOrganization `cbor:"402,keyasint,omitempty"`
 }
 
 // FedOrganization is an organization in a feed. Its provider and its administrators work only at the center.
@@ -219,8 +219,8 @@ type FedUser struct {
 
 	MailResetHeld bool `cbor:"1680,keyasint,omitempty"` // as in the RuleMarks
 
-	Outsider     bool `cbor:"194,keyasint,omitempty" since:"11"`
-	Organization ID   `cbor:"401,keyasint,omitzero" since:"11"`
+	Outsider     bool `cbor:"194,keyasint,omitempty"`
+	Organization ID   `cbor:"401,keyasint,omitzero"`
 }
 
 // FedMembership is a role or group that somebody has for a limited time.

@@ -29,7 +29,7 @@ type Group struct {
 	// AllowRequests lets people ask the managers for a membership.
 	AllowRequests bool `cbor:"410,keyasint,omitempty"`
 	// Organization is the one whose accounts alone can be members, or zero. It never changes.
-	Organization ID `cbor:"350,keyasint,omitzero" since:"11"`
+	Organization ID `cbor:"350,keyasint,omitzero"`
 }
 
 // Revision returns the group's id and version.

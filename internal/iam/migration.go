@@ -50,6 +50,21 @@ const (
 	SuccessorsKeepRoles         Migration = 9 // an import doesn't delete a role that another of its rows has taken over
 )
 
+// These rules would likewise refuse or undo a change, or give an account other limits than it got.
+const (
+	MailboxesHaveOneAccount          Migration = 11 // an address is also taken in the other spelling of its domain
+	FreedUsernamesAreRemembered      Migration = 11 // an organization can't take a former username of others
+	LockDownStays                    Migration = 11 // until a recovery, or the declaration of a false alarm
+	LastAdminCanSignIn               Migration = 11 // one who has no way to sign in yet can't replace them
+	DeviceAdministratorsAreProtected Migration = 11 // the roles and groups that let people administer network devices
+	InvitedAreOutsiders              Migration = 11 // if an invitation to groups creates their account
+	ProvidersOwnAccounts             Migration = 11 // the ones that they create or open first
+	ProvisionersAreRecorded          Migration = 11 // an account from SCIM has limits once its client has stopped
+	LinksAreRemembered               Migration = 11 // an account that ever had a link gets no automatic one
+	ReplacedSecretsStayOut           Migration = 11 // a client can't get one back
+	OwnExternalIDsStay               Migration = 11 // an import replaces one only if the source has changed it
+)
+
 // These rules would leave something valid that was revoked, or do what was refused.
 const (
 	LostAnswersAreRepeated   Migration = 2 // a reused refresh token need not end its session
@@ -66,8 +81,20 @@ const (
 	KeysOutlastDoubt         Migration = 7 // API keys return after an inferred loss of access
 	StaffDoOrdinaryWork      Migration = 8 // their end date limits only what leads to protected access
 	StaffReplaceFactors      Migration = 9 // staff with an end date may create codes for protected users
+
+	GracePeriodsOverlap        Migration = 11 // a rotation doesn't end the grace periods of earlier secrets
+	AutomaticLinkStays         Migration = 11 // after a reset of second factors
+	OwnTenantIsListed          Migration = 11 // giving a provider of one Microsoft tenant a list signs nobody out
+	MissingUsersYieldAddresses Migration = 11 // to an imported row that needs them
+	UnusedIssuersChange        Migration = 11 // while no account is linked to the provider
 )
 
-// NodesAreAnnounced writes audit entries about members. A cluster that release 0.10.0 has created began below this
-// version, and its log must still lead to the same state hash.
+// With these rules too, entries of version 10 reach their state hash, by which a continuous backup of format 1 is checked.
+const (
+	AuditNamesProviders      Migration = 11 // in the entries of sign-ins, links and new accounts
+	AwaitedDeletionsAreDated Migration = 11 // an import records since when a row awaits deletion
+)
+
+// NodesAreAnnounced writes audit entries about members. A new cluster's first members come before any version, and
+// its log must lead to the same state hash in every release.
 const NodesAreAnnounced Migration = 7

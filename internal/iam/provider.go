@@ -39,16 +39,16 @@ type Provider struct {
 	// CachePasswords keeps a hash of the directory password of everybody whom a site selects, for use at sites only.
 	CachePasswords bool `cbor:"430,keyasint,omitempty"`
 	// Domains are those of the email addresses that belong to this provider alone: in ASCII and lower case, sorted.
-	Domains    []string `cbor:"270,keyasint,omitempty" since:"11"`
-	HideButton bool     `cbor:"271,keyasint,omitempty" since:"11"`
+	Domains    []string `cbor:"270,keyasint,omitempty"`
+	HideButton bool     `cbor:"271,keyasint,omitempty"`
 	// Recheck is nil for the default of the provider's kind. Read it through Rechecks.
-	Recheck *bool       `cbor:"272,keyasint,omitzero" since:"11"`
-	Limits  OwnerLimits `cbor:"273,keyasint,omitzero" since:"11"`
+	Recheck *bool       `cbor:"272,keyasint,omitzero"`
+	Limits  OwnerLimits `cbor:"273,keyasint,omitzero"`
 	// Outages are the last ones, oldest first. Only the state machine writes them.
-	Outages []Outage `cbor:"274,keyasint,omitempty" since:"11"`
+	Outages []Outage `cbor:"274,keyasint,omitempty"`
 	// HasInherited says that the provider has become the owner of the accounts that it created while it could own none.
 	// Only the state machine writes it.
-	HasInherited bool `cbor:"275,keyasint,omitempty" since:"11"`
+	HasInherited bool `cbor:"275,keyasint,omitempty"`
 
 	CreatedAt Time   `cbor:"15,keyasint"`
 	Version   uint64 `cbor:"16,keyasint"` // log index of the last change
@@ -241,10 +241,10 @@ type Link struct {
 	// GoogleDomain is the Workspace domain at the last sign-in with Google, or NoGoogleDomain. It is empty if that is not known.
 	GoogleDomain string `cbor:"1962,keyasint,omitempty"`
 	// Automatic says that the provider's word alone has connected the identity to an account that SCIM manages.
-	Automatic bool `cbor:"185,keyasint,omitempty" since:"11"`
+	Automatic bool `cbor:"185,keyasint,omitempty"`
 	// GuestFrom is the person's own tenant, if they last signed in as a guest of another Microsoft tenant. It is
 	// UnlistedTenant if they were refused as a guest.
-	GuestFrom string `cbor:"186,keyasint,omitempty" since:"11"`
+	GuestFrom string `cbor:"186,keyasint,omitempty"`
 }
 
 // NoGoogleDomain stands for a private Google account.

@@ -21,7 +21,7 @@ type Stream struct {
 	OldSecret []byte `cbor:"7,keyasint,omitempty"`
 	OldUntil  Time   `cbor:"8,keyasint,omitempty"`
 	// OlderSecrets still signed requests at the last rotation.
-	OlderSecrets []OldSecret `cbor:"195,keyasint,omitempty" since:"11"`
+	OlderSecrets []OldSecret `cbor:"195,keyasint,omitempty"`
 
 	Cursor  uint64      `cbor:"9,keyasint"` // sequence number of the last processed entry
 	State   StreamState `cbor:"10,keyasint,omitempty"`

@@ -36,7 +36,7 @@ type User struct {
 	// without regard to letter case. It may be an address, which Username cannot.
 	DirectoryName string `cbor:"32,keyasint,omitempty"`
 	// Provisioner has last changed the account by SCIM. Only the state machine writes it; see access.ConfirmedAt.
-	Provisioner string `cbor:"370,keyasint,omitempty" since:"11"`
+	Provisioner string `cbor:"370,keyasint,omitempty"`
 	// ConfirmedApart is when the e-mail address was first confirmed, if that was not in a browser where the user is signed in; see ClaimTime.
 	ConfirmedApart Time `cbor:"33,keyasint,omitempty"`
 	// OwningDirectory is the name of the LDAP provider that owns the account, and outlasts it. Read it through access.OwnerOf.
@@ -76,11 +76,11 @@ type User struct {
 	// ended since. Otherwise it is 0.
 	HeldStreak int64 `cbor:"655,keyasint,omitempty"`
 	// Outsider keeps the user out of every application that names none of their roles and groups; see access.Subject.Opens.
-	Outsider bool `cbor:"194,keyasint,omitempty" since:"11"`
+	Outsider bool `cbor:"194,keyasint,omitempty"`
 	// Ownership is written only by the state machine. Read it through access.OwnerOf.
-	Ownership Ownership `cbor:"270,keyasint,omitzero" since:"11"`
+	Ownership Ownership `cbor:"270,keyasint,omitzero"`
 	// Organization is the one that the account belongs to, or zero; see InOrganization.
-	Organization ID `cbor:"350,keyasint,omitzero" since:"11"`
+	Organization ID `cbor:"350,keyasint,omitzero"`
 
 	// Fed says that this is a site, and the account comes from its center; see WithLocalPart.
 	Fed          bool `cbor:"190,keyasint,omitempty"`

@@ -3,7 +3,6 @@ package accounts
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -26,14 +25,9 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, c UserChange, by
 		return nil, err
 	}
 
-	keepLocal, err := s.keepsLocal(u, *named)
-	if err != nil {
-		return nil, err
-	}
-
 	directoryDeleted := was.IsDirectory() && was.Provider.ID.IsZero()
 	isSame := was.String() == *named && !directoryDeleted
-	addsMark := keepLocal && !u.Ownership.KeptLocal
+	addsMark := *named == access.OwnerLocal && !u.Ownership.KeptLocal
 	switch {
 	case isSame && c.Username != nil: // a program that writes a whole user back must not hand a leaver's account to a namesake
 		return nil, nil
@@ -52,7 +46,7 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, c UserChange, by
 	}
 
 	if *named == access.OwnerLocal {
-		return &fsm.NewOwner{KeepLocal: keepLocal}, nil
+		return &fsm.NewOwner{KeepLocal: true}, nil
 	}
 	if p.MayOwnAccounts() {
 		return &fsm.NewOwner{Provider: p.ID}, nil
@@ -80,24 +74,6 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, c UserChange, by
 		Subject:  entry.Subject,
 		Account:  entry.Account(),
 	}}, nil
-}
-
-// keepsLocal tells whether naming that owner needs fsm.NewOwner.KeepLocal. An unfinished upgrade can't store it, and
-// refuses the change. That is better than forgetting it, but only if the upgrade would give the account to a provider.
-func (s *Service) keepsLocal(u iam.User, owner string) (keeps bool, err error) {
-	if owner != access.OwnerLocal {
-		return false, nil
-	}
-
-	err = s.State.Read(func(r *store.Reader) error {
-		leadsToHeir := func(l iam.Link) bool {
-			p, _ := r.Provider(l.Provider)
-			return access.MayInherit(r, p, u, l)
-		}
-		keeps = r.CommandVersion().Has(iam.ProvidersOwnAccounts) || slices.ContainsFunc(r.LinksOf(u.ID), leadsToHeir)
-		return nil
-	})
-	return keeps, err
 }
 
 // checkMayLink refuses a new owner that could never link the account, because only another provider confirms its

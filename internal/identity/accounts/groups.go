@@ -65,9 +65,6 @@ type MemberChange struct {
 // ChangeMembers adds and removes members of a group, if the caller may make all of these changes. It returns the log
 // index of the last command. A long list needs several commands, so a request that is interrupted must be repeated.
 func (s *Service) ChangeMembers(ctx context.Context, c MemberChange) (total fsm.MembersOutcome, index uint64, err error) {
-	keepTerms := !c.ReplacesEnd && s.State.CommandVersion().Has(iam.AddingKeepsTerms)
-	c.ReplacesEnd = !keepTerms // the permissions are checked for what the command will do
-
 	var group iam.Group
 	if err := s.State.ReadLatest(ctx, func(r *store.Reader) (err error) {
 		actor := s.actor(r, c.By)
@@ -87,7 +84,7 @@ func (s *Service) ChangeMembers(ctx context.Context, c MemberChange) (total fsm.
 			Add:       add,
 			Remove:    remove,
 			Until:     c.Until,
-			KeepTerms: keepTerms,
+			KeepTerms: !c.ReplacesEnd,
 			IfVersion: group.Version,
 		})
 		if iam.CodeOf(err) == iam.PreconditionFailed {

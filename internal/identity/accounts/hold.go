@@ -30,8 +30,8 @@ func (s *Service) applyHold(t Target, u *iam.User, c UserChange) UserChange {
 	return c
 }
 
-// keepLockDown refuses to enable a locked-down user. fsm.UpdateUser does so too, but only from command version 11 on,
-// and it doesn't see a lock-down that is recorded in the audit log alone.
+// keepLockDown refuses to enable a locked-down user. fsm.UpdateUser does so too, but it doesn't see a lock-down that
+// is recorded in the audit log alone.
 func (s *Service) keepLockDown(was, u iam.User, c UserChange) error {
 	if u.Active && !c.EndsLockDown && s.holdOf(was) == iam.HoldLockedDown {
 		return iam.StillLockedDown()

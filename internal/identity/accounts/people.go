@@ -94,7 +94,6 @@ func (s *Service) UpdateUser(ctx context.Context, t Target, c UserChange) (iam.U
 		}
 
 		owner, err := s.planTransfer(ctx, u, c, t.By)
-		lockDownStays := s.State.CommandVersion().Has(iam.LockDownStays)
 		return &fsm.UpdateUser{
 			User:         u,
 			IfVersion:    u.Version,
@@ -102,8 +101,8 @@ func (s *Service) UpdateUser(ctx context.Context, t Target, c UserChange) (iam.U
 			Resume:       resume,
 			Confirms:     confirms,
 			Reported:     s.addressReport(t, c, was, u),
-			EndsLockDown: lockDownStays && c.EndsLockDown,
-			FalseAlarm:   lockDownStays && c.FalseAlarm && s.holdOf(was) == iam.HoldLockedDown,
+			EndsLockDown: c.EndsLockDown,
+			FalseAlarm:   c.FalseAlarm && s.holdOf(was) == iam.HoldLockedDown,
 		}, err
 	})
 	if err == nil {

@@ -50,7 +50,7 @@ func (s *Service) Provision(ctx context.Context, o fsm.Origin, n Provisioned) (i
 		ExternalID:    n.ExternalID,
 	}
 	u.Username = provisionedUsername(u)
-	if n.EmailIsUserName && s.State.CommandVersion().Has(iam.LinkOriginsAreRecorded) {
+	if n.EmailIsUserName {
 		u.Holder = iam.HolderUserName
 	}
 
@@ -94,9 +94,6 @@ func (s *Service) addressReport(t Target, c UserChange, was, u iam.User) *fsm.Ad
 
 	wasUserName := was.Holder == iam.HolderUserName
 	if iam.Fold(was.Email) == iam.Fold(u.Email) && wasUserName == c.EmailIsUserName {
-		return nil
-	}
-	if !s.State.CommandVersion().Has(iam.LinkOriginsAreRecorded) {
 		return nil
 	}
 	return &fsm.AddressReport{IsUserName: c.EmailIsUserName}

@@ -39,7 +39,7 @@ func (s *Service) resetFactors(ctx context.Context, t Target, lost inWrongHands)
 		cmd := &fsm.ResetFactors{
 			User:          u.ID,
 			HoldMailReset: lost.mailbox,
-			DoubtAddress:  lost.account && s.State.CommandVersion().Has(iam.LostAccountsDoubtAddresses),
+			DoubtAddress:  lost.account,
 		}
 		done = FactorReset{User: u}
 		err := s.Login.State.Read(func(r *store.Reader) error {

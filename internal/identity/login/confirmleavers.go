@@ -30,7 +30,7 @@ func (s *Service) ConfirmLeavers(ctx context.Context, p iam.Provider) (string, e
 	if p.Kind == iam.ProviderLDAP {
 		return s.confirmInDirectory(ctx, p), nil
 	}
-	if p.Disabled || !s.mayOwnAccounts(p) {
+	if p.Disabled || !p.MayOwnAccounts() {
 		return "", iam.Errorf(iam.Conflict,
 			"There is nothing to check, because this provider is disabled or doesn't own any accounts.")
 	}

@@ -13,10 +13,6 @@ import (
 // ConfirmSignIn records that a provider has signed in a user who is linked to it. That confirms an account which it
 // owns, and gives it one with an address in its domains. It comes before the access rules, which depend on it.
 func (s *Service) ConfirmSignIn(ctx context.Context, o fsm.Origin, id iam.ID, p iam.Provider, i federation.Identity) error {
-	if !s.State.CommandVersion().Has(iam.ProvidersOwnAccounts) {
-		return nil
-	}
-
 	var confirmation *fsm.ConfirmSignIn
 	if err := s.State.Read(func(r *store.Reader) error {
 		u, _ := r.User(id)
@@ -80,7 +76,7 @@ func planLink(r *store.Reader, p iam.Provider, i federation.Identity) (_ *fsm.Co
 
 	confirmation := confirmationOf(r, u, p, i)
 	mayLink := confirmation.Email != "" && access.MayLinkAsOwner(r, p, u, confirmation.InDomains)
-	if mayLink && r.CommandVersion().Has(iam.ProvidersOwnAccounts) {
+	if mayLink {
 		return confirmation, iam.ID{}
 	}
 

@@ -30,7 +30,7 @@ func (s *Service) LinkProvisioned(ctx context.Context, o fsm.Origin, p iam.Provi
 		Provider:  p.ID,
 		Subject:   i.Subject,
 		Account:   i.Account(),
-		Automatic: s.State.CommandVersion().Has(iam.LinkOriginsAreRecorded),
+		Automatic: true,
 	}})
 	switch iam.CodeOf(err) {
 	case iam.Conflict, iam.NotFound: // the account is linked to somebody else there, or disabled
@@ -62,7 +62,7 @@ func (s *Service) AdmitGuest(ctx context.Context, p iam.Provider, i federation.I
 		return err
 	}
 
-	if exclusion != nil && s.State.CommandVersion().Has(iam.LinkOriginsAreRecorded) {
+	if exclusion != nil {
 		_, err = s.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, exclusion)
 	}
 	return errors.Join(federation.ErrGuest, err)

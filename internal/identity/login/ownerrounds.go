@@ -183,7 +183,7 @@ func (w *ownerWatch) round(ctx context.Context) (health ownerHealth) {
 // probe asks an OpenID or SAML provider whether it could confirm anybody.
 func (w *ownerWatch) probe(ctx context.Context) ownerHealth {
 	p := w.provider
-	if p.Disabled || !w.mayOwnAccounts(p) {
+	if p.Disabled || !p.MayOwnAccounts() {
 		return ownerHealth{}
 	}
 
@@ -200,10 +200,6 @@ func (w *ownerWatch) probe(ctx context.Context) ownerHealth {
 		fault = iam.ProviderRefusesSecret
 	}
 	return ownerHealth{faults: fault, problem: err}
-}
-
-func (s *Service) mayOwnAccounts(p iam.Provider) bool {
-	return p.MayOwnAccounts() && s.State.CommandVersion().Has(iam.ProvidersOwnAccounts)
 }
 
 // noteHealth stores the faults that a round has found. An owner that misses a single round may only be restarting, and

@@ -46,10 +46,6 @@ func (s *Service) ReleaseReassignedAddress(ctx context.Context, p iam.Provider, 
 func (s *Service) changeAddress(
 	ctx context.Context, o fsm.Origin, plan func() (iam.User, *fsm.UpdateUser, error), done func(was, u iam.User),
 ) error {
-	if !s.State.CommandVersion().Has(iam.LinkOriginsAreRecorded) {
-		return nil
-	}
-
 	for range state.MaxTries {
 		was, change, err := plan()
 		if err != nil || change == nil {

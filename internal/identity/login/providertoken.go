@@ -11,7 +11,7 @@ import (
 )
 
 // WantsRefreshTokens tells whether a sign-in at the provider asks for a refresh token.
-func (s *Service) WantsRefreshTokens(p iam.Provider) bool { return p.Rechecks() && s.mayOwnAccounts(p) }
+func (s *Service) WantsRefreshTokens(p iam.Provider) bool { return p.Rechecks() && p.MayOwnAccounts() }
 
 // KeepRefreshToken stores the refresh token of a sign-in. The leader deletes it unless the provider owns the account.
 func (s *Service) KeepRefreshToken(ctx context.Context, user iam.ID, p iam.Provider, i federation.Identity) error {

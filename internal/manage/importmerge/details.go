@@ -27,26 +27,6 @@ func importUserDetails(u *iam.User, d api.UserDetails) {
 	}
 }
 
-// postponeNewFields clears the fields of command version 11 while an upgrade is unfinished, and so leaves them to a
-// later import.
-func (s Service) postponeNewFields(in *incomingBatch) {
-	if s.State.CommandVersion().Has(iam.LinksAreRemembered) {
-		return
-	}
-
-	for i := range in.batch.Users {
-		row := &in.batch.Users[i]
-		row.WasLinked = false
-		row.DisabledBy = nil
-		row.User.Ownership = iam.Ownership{}
-
-		// A row that names an organization can't wait, because its user would count as staff. The cluster refuses it.
-		if row.Organization != nil && row.Organization.IsNone() {
-			row.Organization = nil
-		}
-	}
-}
-
 func importClientDetails(c *iam.Client, d api.ClientDetails) {
 	resource.ImportPlainFields(c, d)
 	c.Registrant, c.ManageDigest, c.Hold = iam.Registrant(d.Registrant), d.RegistrationDigest, iam.Hold(d.Hold)

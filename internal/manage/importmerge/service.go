@@ -63,7 +63,6 @@ func (s Service) Import(
 	in.notes = append(in.notes, unreadable...)
 	in.batch.Blocked = append(settled.withEarlierIDs(blocked), settled.disabled...)
 	in.addRefusedUsers(r.RefusedUsers)
-	s.postponeNewFields(in)
 	in.nameFields(r)
 
 	if err := s.checkGroupIdentities(ctx, in); err != nil {

@@ -31,13 +31,6 @@ func DescribeProviderChanges(before, after *store.Reader, written []iam.ID, by i
 		}
 
 		isLimited := !next.Disabled && access.AdmitsFewerOrganizations(old.WithOwnTenant(), next.WithOwnTenant())
-		affectsEverybody := isLimited && !before.CommandVersion().Has(iam.ProvidersOwnAccounts)
-		if affectsEverybody && len(before.LinksTo(old.ID, 1)) > 0 {
-			warnings = append(warnings, fmt.Sprintf("Until the upgrade is finished, limiting the provider %s also affects the organizations that remain. "+
-				"Their people lose the sessions, API keys and device passwords that came from a sign-in with it. "+
-				"The groups and roles that it gave them return at their next sign-in.", next.Name))
-		}
-
 		isWithdrawn := !exists || (next.Disabled && !old.Disabled)
 		if isLimited || isWithdrawn {
 			warnings = append(warnings, warnOfOutsiders(next, remainingOutsiders(before, after, next), by)...)

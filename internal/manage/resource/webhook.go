@@ -97,9 +97,6 @@ func (s *Service) retireWebhookKey(ctx context.Context, cmd *fsm.PutStream) (err
 	if cmd.Replaced, err = s.Streams.SecretDigests(ctx, *hook); err != nil {
 		return err
 	}
-	if !s.State.CommandVersion().Has(iam.ReplacedSecretsStayOut) {
-		cmd.Replaced = nil
-	}
 
 	hook.OldSecret = hook.Secret
 	hook.OldUntil = s.Streams.Now().Add(streams.KeyOverlap)

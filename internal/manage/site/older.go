@@ -52,23 +52,3 @@ func restrictionOf(c iam.FeedChange) string {
 func isUnknownNeed(need string) bool {
 	return !slices.ContainsFunc(restrictions, func(r restriction) bool { return r.need == need })
 }
-
-// disableOutsiders is for a site whose cluster does not have command version 11 yet. It does what release 0.10.0 does.
-func disableOutsiders(part iam.FeedPart) {
-	for i, c := range part.Changes {
-		isOutsider := c.User != nil && c.User.Outsider
-		if isOutsider || isOwnedByOrganization(c) {
-			part.Changes[i] = withoutAccess(c)
-		}
-
-		switch {
-		case c.User != nil:
-			c.User.Outsider, c.User.Organization = false, iam.ID{}
-		case c.Group != nil:
-			c.Group.Organization, c.Group.StandsFor = iam.ID{}, nil
-		case c.Client != nil:
-			c.Client.Client.Organization = iam.ID{}
-			c.Client.Client.AdmittedRoles, c.Client.Client.AdmittedGroups = nil, nil // these only allow more
-		}
-	}
-}

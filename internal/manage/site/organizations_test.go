@@ -183,24 +183,3 @@ func TestSiteKeepsItsRuleForAnOrganizationThatIsAway(t *testing.T) {
 		}
 	})
 }
-
-func TestOnlyAnUpgradedSiteAdmitsAnOrganization(t *testing.T) {
-	v := beginVoyage(t, 1, 2)
-	if _, err := v.ship.Store.Update(func(tx *store.Tx) error {
-		tx.Meta.Needs = uint64(iam.InvitedAreOutsiders) - 1
-		return nil
-	}); err != nil {
-		t.Fatal(err)
-	}
-
-	kim, acme := v.everybody[0], v.found("acme")
-	v.move(kim, acme)
-	v.carryFeed()
-	v.wantAboard(kim, "user_disabled [crew org/acme]")
-	v.wantAboard(v.everybody[1], "admitted [crew]")
-
-	v.ship.do(&fsm.Activate{Version: uint64(iam.InvitedAreOutsiders)})
-	v.carryFeed()
-	v.wantAboard(kim, "admitted [crew org/acme]")
-	v.wantClaimsAboard(kim, acme, "acme")
-}

@@ -12,14 +12,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-func TestOnlyAnUpgradedSiteAdmitsOutsiders(t *testing.T) {
+func TestSiteAdmitsOutsiders(t *testing.T) {
 	v := beginVoyage(t, 1, 2)
-	if _, err := v.ship.Store.Update(func(tx *store.Tx) error {
-		tx.Meta.Needs = uint64(iam.InvitedAreOutsiders) - 1
-		return nil
-	}); err != nil {
-		t.Fatal(err)
-	}
 
 	var guest iam.User
 	v.ashore.view(func(r *store.Reader) { guest, _ = r.User(v.everybody[0]) })
@@ -35,11 +29,6 @@ func TestOnlyAnUpgradedSiteAdmitsOutsiders(t *testing.T) {
 	site.Clients = append(site.Clients, portal.ID)
 	v.ashore.do(&fsm.PutSite{Site: site, IfVersion: site.Version})
 
-	v.carryFeed()
-	v.wantAboard(guest.ID, "user_disabled [crew]")
-	v.wantAboard(v.everybody[1], "admitted [crew]")
-
-	v.ship.do(&fsm.Activate{Version: uint64(iam.InvitedAreOutsiders)})
 	v.carryFeed()
 	v.wantAboard(guest.ID, "admitted [crew]")
 	v.ship.view(func(r *store.Reader) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/node/compaction"
@@ -153,7 +154,7 @@ func TestDeletedUsersLeaveEveryFile(t *testing.T) {
 }
 
 func TestAbsentNodeCatchesUpInAnUnfinishedUpgrade(t *testing.T) {
-	c := testcluster.StartWith(t, 3, func(config *node.Config) { config.HoldCommands = 10 })
+	c := testcluster.StartWith(t, 3, func(config *node.Config) { config.HoldCommands = fsm.OldestVersion })
 	leader, absent := c.Leader(), c.Followers()[0]
 	absent.Stop()
 	importAndDelete(t, leader, 2)

@@ -28,42 +28,7 @@ type Cluster struct {
 type check func(Cluster) *Break
 
 // checks has the order of the release's page.
-var checks = []check{
-	// Keys and accounts
-	publishedSigningKey,
-	deviceAdministratorsAreProtected,
-
-	// Identity providers and SCIM
-	providersOwnAccounts,
-	providersGiveRefreshTokens,
-	leaderChecksSAMLProviders,
-	linkedOnce,
-	addressesFollow,
-	scimDisablesAdministrators,
-	otherObjectIDs,
-	microsoftGuests,
-
-	// Invitations
-	invitedAreOutsiders,
-	olderSitesDisableOutsiders,
-
-	// Websites and services
-	tokensAtWebsites,
-	thirdPartiesAtWebsites,
-	keysObeyAddressLimits,
-	idleAddressLimits,
-	readersObeyAccessRules,
-	mappedProviderClaim,
-
-	// Client secrets and configuration files
-	guessesAtImportedSecrets,
-	returnedSecrets,
-
-	// Imports and exports
-	refusedRowsFailImports,
-	importsKeepOutOfProtectedGroups,
-	databaseImportsAreStricter,
-}
+var checks = []check{}
 
 // Find returns the breaks that concern the cluster.
 func Find(c Cluster) []Break {

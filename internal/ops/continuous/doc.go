@@ -2,7 +2,7 @@
 // back into an ordinary backup of any moment.
 //
 // A chain begins with an empty batch, and continues with batches of changed rows. The leader adds full backups to it.
-// An extract starts at a full backup, and writes the rows of the batches that follow. The files named migration have
+// An extract starts at a full backup, and writes the rows of the batches that follow. migration.go reads
 // format 1, whose batches hold commands.
 //
 // The table is the only record. A node reads it again before each decision, so a new leader, a restored database and

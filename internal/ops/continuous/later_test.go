@@ -2,10 +2,12 @@ package continuous
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -143,5 +145,30 @@ func TestDownloadKeepsTheOrderAcrossCalls(t *testing.T) {
 
 	if next != len(rows) || table.calls != 3 {
 		t.Errorf("got %d rows in %d calls, want %d in 3", next, table.calls, len(rows))
+	}
+}
+
+func TestCommandsThatCannotBeReplayedAreRefused(t *testing.T) {
+	const commandMinVersion = 3
+	for want, forge := range map[string]func(*batch){
+		"the state hash differs": func(b *batch) { b.StateHash = make([]byte, sha256.Size) },
+		"needs command version 999": func(b *batch) {
+			var command map[uint64]any
+			if err := store.Decode(b.Entries[0].Data, &command); err != nil {
+				t.Fatal(err)
+			}
+
+			command[commandMinVersion] = 999
+			b.Entries[0].Data = store.Encode(command)
+		},
+	} {
+		r, table := switchedChain(t, 2)
+		r.until = endOfTime
+		first := openedBatch{record: r.chain.rows[0], batch: must(openBatch(table.byID[1], r.key))}
+		forge(&first.batch)
+
+		if err := r.applyCommands(first, 0); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }

@@ -11,11 +11,7 @@ import (
 const roundsBeforeErasure = 3
 
 // digestAt returns the digest that a batch has if it ends at an entry of this node's past.
-func (s *Service) digestAt(index uint64, format int) (digest [32]byte, known bool) {
-	if format == commandFormat {
-		return s.commandDigestAt(index)
-	}
-
+func (s *Service) digestAt(index uint64) (digest [32]byte, known bool) {
 	mark, known := s.node.Unsent.MarkAt(index)
 	if !known {
 		return digest, false

@@ -31,10 +31,6 @@ func (k *keeper) sendFull(ctx context.Context, to chainKey) error {
 		return errNotLeader // the secret has just changed, and the writer is about to begin another chain
 	}
 
-	if formatAt(archive.Meta.StateVersion) != to.format {
-		return errNotLeader // the writer is about to switch the format
-	}
-
 	// The state may have moved on since the copy. A later time is safe, because an extract for an earlier one
 	// then starts at the previous full backup.
 	state, err := k.node.Source.Store.Meta()

@@ -223,7 +223,7 @@ func (w *watcher) agreesWithLog(c *chain) bool {
 		return false
 	}
 
-	if digest, known := w.digestAt(end.LastIndex, end.Format); known {
+	if digest, known := w.digestAt(end.LastIndex); known && end.Format == Format {
 		return end.LastDigest == [32]byte{} || end.LastDigest == digest
 	}
 

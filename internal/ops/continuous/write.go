@@ -92,7 +92,7 @@ func (w *writer) writeRound(ctx context.Context) error {
 // rollbacks, snapshots and long outages.
 func (w *writer) canContinue(c *chain, v view) bool {
 	end := c.lastBatch()
-	if end == nil || !end.isUsable() {
+	if end == nil || !end.isUsable() || end.Format != Format {
 		return false
 	}
 
@@ -105,7 +105,7 @@ func (w *writer) canContinue(c *chain, v view) bool {
 		return true
 	}
 
-	digest, known := w.digestAt(end.LastIndex, end.Format)
+	digest, known := w.digestAt(end.LastIndex)
 	if !known {
 		return end.LastIndex > v.state.Index // the entry is in the log, and about to be applied
 	}
@@ -121,7 +121,7 @@ func (w *writer) beginChain(ctx context.Context, v view, key secret.ClusterSecre
 	begun := chainKey{
 		history:     v.history,
 		id:          iam.NewID().String(),
-		format:      formatAt(state.Needs),
+		format:      Format,
 		originID:    w.findOriginID(v),
 		fingerprint: key.Fingerprint(),
 	}
@@ -135,7 +135,7 @@ func (w *writer) beginChain(ctx context.Context, v view, key secret.ClusterSecre
 	start.AfterIndex = state.Index
 	start.LastIndex = state.Index
 	start.At = state.Time
-	start.LastDigest, _ = w.digestAt(state.Index, begun.format)
+	start.LastDigest, _ = w.digestAt(state.Index)
 
 	if err := w.sendBatch(ctx, start, batch{}, key); err != nil {
 		return err
@@ -182,13 +182,6 @@ func (w *writer) showPresence(ctx context.Context, v view, c *chain, key secret.
 
 // sendChanges continues a chain from its end to a state of this node.
 func (w *writer) sendChanges(ctx context.Context, end Header, goal store.Mark, key secret.ClusterSecret) error {
-	if end.Format == commandFormat {
-		return w.sendCommands(ctx, end, goal, key)
-	}
-	return w.sendEffects(ctx, end, goal, key)
-}
-
-func (w *writer) sendEffects(ctx context.Context, end Header, goal store.Mark, key secret.ClusterSecret) error {
 	var b batch
 	var last store.Mark
 	size := 0

@@ -12,9 +12,7 @@ import (
 func (s *Jobs) inheritAccounts(ctx context.Context) error {
 	var due []iam.Provider
 	if err := s.Store.View(func(r *store.Reader) error {
-		if r.CommandVersion().Has(iam.ProvidersOwnAccounts) {
-			due = r.ProvidersThat(store.AwaitsInheritance)
-		}
+		due = r.ProvidersThat(store.AwaitsInheritance)
 		return nil
 	}); err != nil {
 		return err

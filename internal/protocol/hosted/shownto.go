@@ -63,7 +63,7 @@ func (q *Request) actsForSession() bool {
 // programs than browsers have no tabs, and a doubt must not hold back a sign-out.
 func (s *Site) mustNameUser(q *Request) bool {
 	fromBrowser := q.FetchSite != "" || q.Origin != ""
-	return fromBrowser && q.Path != PathSignOut && s.State.CommandVersion().Has(iam.FormsNameTheirUser)
+	return fromBrowser && q.Path != PathSignOut
 }
 
 // anySession returns the browser's session, even if its sign-in has steps left. It returns nil if there is none.

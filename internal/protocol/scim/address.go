@@ -49,7 +49,7 @@ func (s *Service) afterRefusal(ctx context.Context, c Caller, ref string, refusa
 	}
 
 	outdated, isOutdated := errors.AsType[addressRefusal](refusal)
-	if !isOutdated || !s.State.CommandVersion().Has(iam.LinkOriginsAreRecorded) {
+	if !isOutdated {
 		return r, err
 	}
 

@@ -231,9 +231,7 @@ func (s *Service) LogInByProvider(ctx context.Context, o fsm.Origin, user iam.ID
 
 	proof := fsm.Proof{Method: fsm.ByProvider, Provider: p.ID, Subject: i.Subject, Multiple: i.Multiple}
 	proof.GoogleDomain = i.GoogleDomain
-	if s.State.CommandVersion().Has(iam.LinkOriginsAreRecorded) {
-		proof.GuestFrom = i.GuestFrom
-	}
+	proof.GuestFrom = i.GuestFrom
 	if i.SAML != (iam.SAMLLogin{}) {
 		proof.SAML = &i.SAML
 	}

@@ -160,7 +160,6 @@ func (l *Log) flush(ctx context.Context) (crowded bool, err error) {
 	l.waiting = batch{}
 	l.mu.Unlock()
 	l.unsent, l.request = taken.entries(l.Now()), iam.NewID()
-	l.dropNewerNotes()
 
 	if err := l.send(ctx); err != nil {
 		l.scheduleRetry()
@@ -235,16 +234,4 @@ func (l *Log) recordAct(ctx context.Context, o fsm.Origin, event, target, result
 		RequestID: o.Trace,
 	}}})
 	return err
-}
-
-// dropNewerNotes removes from the unsent entries what a node of the previous release could not read.
-func (l *Log) dropNewerNotes() {
-	meta, err := l.Store.Meta()
-	if err == nil && iam.CommandVersion(meta.Needs).Has(iam.AuditNamesProviders) {
-		return
-	}
-
-	for i := range l.unsent {
-		l.unsent[i].Notes.Provider = ""
-	}
 }

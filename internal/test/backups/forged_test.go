@@ -50,11 +50,7 @@ func (db database) rewriteBatch(id int64, change func(batch map[uint64]any)) {
 }
 
 // The numbers of the fields that the tests change.
-const (
-	batchRelease, batchEntries, batchStateHash, batchEffects = 1, 2, 3, 4
-	entryData                                                = 3
-	commandMinVersion                                        = 3
-)
+const batchRelease, batchEffects = 1, 4
 
 // withEffect changes the first effect of a batch.
 func withEffect(t *testing.T, change func(*store.Effect)) func(map[uint64]any) {
@@ -84,23 +80,6 @@ func TestExtractRefusesRowsThatItCannotWrite(t *testing.T) {
 		{withEffect(t, func(e *store.Effect) { e.Rows = e.Rows[1:] }), "the state hash differs"},
 		{withEffect(t, func(e *store.Effect) { e.Rows[0].Table = "future" }), `no table "future"`},
 		{withEffect(t, func(e *store.Effect) { e.Meta.Needs = 999 }), "needs command version 999"},
-	})
-}
-
-func TestExtractRefusesCommandsThatItCannotReplay(t *testing.T) {
-	testcluster.InParallel(t)
-	withNewerCommand := func(batch map[uint64]any) {
-		entry := batch[batchEntries].([]any)[0].([]any)
-		var command map[uint64]any
-		check(t, store.Decode(entry[entryData].([]byte), &command))
-		command[commandMinVersion] = 999
-		entry[entryData] = store.Encode(command)
-	}
-
-	c, db := start(t, 1, heldAtFormat1)
-	refusesForgeries(t, c, db, []forgery{
-		{func(batch map[uint64]any) { batch[batchStateHash] = make([]byte, sha256.Size) }, "the state hash differs"},
-		{withNewerCommand, "needs command version 999"},
 	})
 }
 

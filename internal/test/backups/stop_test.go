@@ -64,17 +64,15 @@ func TestCleanStopSendsTheLastBatch(t *testing.T) {
 	for name, way := range map[string]struct {
 		size int
 		stop func(*testcluster.Cluster)
-		more []func(*node.Config)
 	}{
-		"one node":        {1, stopAll, nil},
-		"held upgrade":    {1, stopAll, []func(*node.Config){heldAtFormat1}},
-		"at once":         {3, stopAtOnce, nil},
-		"followers first": {3, stopFollowersFirst, nil},
+		"one node":        {1, stopAll},
+		"at once":         {3, stopAtOnce},
+		"followers first": {3, stopFollowersFirst},
 	} {
 		t.Run(name, func(t *testing.T) {
 			testcluster.InParallel(t)
 			var paused atomic.Bool
-			c, db := start(t, way.size, append(way.more, pausingRounds(&paused))...)
+			c, db := start(t, way.size, pausingRounds(&paused))
 
 			paused.Store(true)
 			c.CreateUser("last")

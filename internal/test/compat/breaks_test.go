@@ -10,7 +10,7 @@ import (
 
 // testUpgradeCheckNamesBreaks runs today's program beside the data of the previous release.
 func testUpgradeCheckNamesBreaks(t *testing.T, program string) {
-	n := newNode(t, program).unpackFolder(fixture(release.Named("0.10.0"), "data.tar.gz"))
+	n := newNode(t, program).unpackFolder(fixture(release.Last(), "data.tar.gz"))
 	found := decode[breaks.Result](t, n.run("upgrade", "check", "--json"))
 	if !found.Checked || len(found.Breaks) == 0 {
 		t.Fatalf("the check has found %+v", found)

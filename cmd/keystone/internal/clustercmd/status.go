@@ -59,9 +59,8 @@ position in the log. The column CLOCK shows how far a node's clock is ahead of (
 func clusterRevokeAllCommand() *cobra.Command {
 	var reason string
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use:     "revoke-all",
-		Aliases: []string{"invalidate-all"},
-		Short:   "Revoke every token and session in the cluster",
+		Use:   "revoke-all",
+		Short: "Revoke every token and session in the cluster",
 		Long: `Revokes every token, session and emailed link on all nodes, and replaces the signing keys. Everybody has to sign in
 again. Use this command if you suspect a theft, but don't know which tokens or keys were stolen. You don't need the
 command after restoring a backup, because a restore already revokes everything.`,

@@ -252,21 +252,3 @@ func TestProviderWithNewSubjects(t *testing.T) {
 		t.Errorf("the account is now %+v", after)
 	}
 }
-
-func TestOwnerLocalIsNotForgottenDuringAnUpgrade(t *testing.T) {
-	testcluster.InParallel(t)
-	hold := func(config *node.Config) { config.HoldCommands = uint64(iam.ProvidersOwnAccounts) - 1 }
-	c := startSAMLCompany(t, api.ProviderSettings{SignUp: api.To(true)}, hold)
-	c.up.verified(t, "ada")
-	c.signIn(c.up.between(t, c.Cluster), "ada")
-	c.CreateUser("bob")
-	c.WaitAgreed()
-
-	local := api.UpdateUserRequest{Owner: new("local")}
-	c.must(c.operator.UpdateUser(t.Context(), "bob", local))
-
-	_, err := c.operator.UpdateUser(t.Context(), "ada", local)
-	if err == nil || !strings.Contains(err.Error(), "finish the Keystone upgrade") {
-		t.Errorf("for an account that the provider will inherit: %v", err)
-	}
-}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
@@ -93,17 +92,4 @@ func TestOldTabActsOnlyForItsUser(t *testing.T) {
 	signIn.LogIn("alice").Shows(`id="nav-sign-out"`)
 	laterProfile.Submit("first_name", "Alicia", "email", alice.Email)
 	openTab(b, hosted.PathProfile).Shows(alice.ID).Shows("Alicia")
-}
-
-// TestFormOfPreviousReleaseWorksDuringUpgrade: a node of that release may have shown the page a moment ago.
-func TestFormOfPreviousReleaseWorksDuringUpgrade(t *testing.T) {
-	testcluster.InParallel(t)
-	c := testcluster.StartProvider(t, func(c *node.Config) { c.HoldCommands = 10 })
-	c.CreateUser("alice")
-
-	b := testcluster.NewBrowser(t, c)
-	switchUser(b, "alice")
-	if status := postFromTab(b, hosted.PathData, url.Values{"download": {"1"}}); status != http.StatusOK {
-		t.Errorf("the download gets %d", status)
-	}
 }
