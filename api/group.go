@@ -87,7 +87,7 @@ type MembersChanged struct {
 	Added   int `json:"added"`
 	Removed int `json:"removed"`
 	Updated int `json:"updated,omitzero"` // The number of memberships whose expiry time was set, changed or removed.
-	// The number of people in `add` whose account expires before the end that `until` or `permanent` asks for.
+	// The number of people in `add` whose account has expired, or expires before the end that `until` or `permanent` asks for.
 	ExpireSooner int `json:"expire_sooner,omitzero"`
 }
 

@@ -15,6 +15,9 @@ type GroupInvitationRequest struct {
 	// The time at which people who accepted this invitation lose their group memberships. Accounts that were created with the invitation
 	// expire at the same time. Absent if there is no end date.
 	Until *time.Time `json:"until,omitzero"`
+	// Whether new accounts are outsiders. The default is true. To send false, you need the permission to lift the outsider mark
+	// of a member of these groups.
+	IsOutsider *bool `json:"is_outsider,omitzero"`
 }
 
 // GroupInvitation is an invitation to join groups. Only invitations that can still be used are returned.
@@ -30,6 +33,8 @@ type GroupInvitation struct {
 	// The time at which people who accepted this invitation lose their group memberships. Accounts that were created with the invitation
 	// expire at the same time. Absent if there is no end date.
 	Until *time.Time `json:"until,omitzero"`
+	// Whether the accounts that are created with the invitation are outsiders.
+	IsOutsider bool `json:"is_outsider"`
 
 	// The applications that a new account from this invitation can use, shown only when the invitation is created.
 	NewAccount *NewAccountAccess `json:"new_account,omitzero"`

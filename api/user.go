@@ -85,7 +85,7 @@ type User struct {
 	SetupLinkDelivery string `json:"setup_link_delivery,omitzero"`
 
 	// Whether the person can use only the applications that name one of their roles or groups, in `allowed_roles`, `allowed_groups` or
-	// `admit`. An account that is created with an invitation to groups is an outsider.
+	// `admit`. By default, an account that is created with an invitation to groups is an outsider.
 	IsOutsider bool `json:"is_outsider,omitzero"`
 	// The name of the organization that the account belongs to. Absent if there is none.
 	Organization string `json:"organization,omitzero"`

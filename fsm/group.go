@@ -334,11 +334,12 @@ func (c *ChangeMembers) addMember(tx *store.Tx, m Meta, old iam.User, out *Membe
 		out.Updated++
 	}
 
+	u.ExpiresAt = access.AccountEndWith(momentOf(tx, m), old, c.Group, c.Until)
 	u = u.WithTerms(iam.MembershipTerms{ID: c.Group, Until: c.Until})
 	return regroupUser(tx, m, old, u, c.Source)
 }
 
-// regroupUser writes a user of whom only the groups change.
+// regroupUser writes a user of whom only the groups change, and perhaps the end that follows them.
 func regroupUser(tx *store.Tx, m Meta, old, u iam.User, source iam.MembershipSource) error {
 	followOrganization(tx, old, &u)
 	if err := settleGroups(tx, old, &u); err != nil {
@@ -355,6 +356,7 @@ func regroupUser(tx *store.Tx, m Meta, old, u iam.User, source iam.MembershipSou
 	withdrawApplications(tx, m, old, u)
 	grantedGroups(tx, m, old, u)
 	grantedEnds(tx, m, old, u)
+	grantedExpiry(tx, m, old, u)
 	return nil
 }
 

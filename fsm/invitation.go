@@ -72,8 +72,13 @@ func (c *CreateInvitation) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	tx.PutInvitation(i)
+
+	terms := []string{i.ID.String(), "max_uses=" + strconv.Itoa(i.MaxUses), "until=" + expiryText(i.Until)}
+	if i.ForStaff {
+		terms = append(terms, "outsider=false")
+	}
 	for _, group := range i.Groups {
-		granted(tx, m, "group.invitation_created", group.String(), []string{i.ID.String(), "max_uses=" + strconv.Itoa(i.MaxUses), "until=" + expiryText(i.Until)})
+		granted(tx, m, "group.invitation_created", group.String(), terms)
 	}
 	return i, nil
 }
@@ -112,7 +117,7 @@ func (c *RevokeInvitation) apply(tx *store.Tx, _ Meta) (any, error) {
 }
 
 // AcceptInvitation spends one use of an invitation, for a new account or for one that exists. Invariant: no more people use it than it
-// allows; a new account is an outsider with only the default role and the invitation's groups; no membership is shortened.
+// allows; a new account has only the default role and the invitation's groups; no membership is shortened.
 // Its value is the iam.User.
 type AcceptInvitation struct {
 	Digest []byte `cbor:"1,keyasint"`
@@ -212,7 +217,7 @@ func makerInAudit(tx *store.Tx, maker iam.ID) string {
 func (c *AcceptInvitation) createAccount(tx *store.Tx, m Meta, i iam.Invitation) error {
 	u := c.newUser()
 	u.Groups, u.ExpiresAt = i.Groups, i.Until
-	u.Outsider = !m.Version.Predates(iam.InvitedAreOutsiders)
+	u.Outsider = !i.ForStaff && !m.Version.Predates(iam.InvitedAreOutsiders)
 	settings, _ := tx.Settings()
 	if role, exists := tx.RoleByName(settings.DefaultRole); exists {
 		u.Roles = []iam.ID{role.ID}

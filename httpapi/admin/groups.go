@@ -393,7 +393,10 @@ func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.
 
 	x.Reflects(index)
 	out = api.MembersChanged{Added: done.Added, Removed: done.Removed, Updated: done.Updated}
-	if err == nil && (r.Until != nil || r.Permanent) {
+	if r.Until == nil && !r.Permanent {
+		until = x.Now // an account that has expired already is always worth a note
+	}
+	if err == nil {
 		out.ExpireSooner, err = a.Accounts.CountExpiringBefore(add, until)
 	}
 	return out, err

@@ -52,7 +52,8 @@ func (a *API) invitationRoutes() []engine.Route {
 				ID:      "createGroupInvitation",
 				Success: "The invitation. Its link and its code are shown only once.",
 				Text: "Anybody who has the link or the code can join the groups, with a new account or an existing one. " +
-					"A new account is an outsider: it can use only the applications that name one of its roles or groups. " +
+					"By default, a new account is an outsider: " +
+					"it can use only the applications that name one of its roles or groups. " +
 					"The invitation stops working if you later lose the permission that you needed to create it. You can't invite " +
 					"people to a group that grants administrative or support rights.",
 				Fails: []iam.Code{iam.Forbidden, iam.Conflict},
@@ -100,21 +101,22 @@ func describeGroupInvitation(r *store.Reader, actor *access.Actor, i iam.Invitat
 	u, _ := r.User(i.Maker)
 	c, _ := r.Client(i.Maker)
 	return api.GroupInvitation{
-		ID:        i.ID.String(),
-		Groups:    access.GroupNames(r, i.Groups),
-		Note:      i.Note,
-		MadeBy:    cmp.Or(u.Username, c.ClientID, iam.ActorOperator),
-		MaxUses:   i.MaxUses,
-		Uses:      i.Uses,
-		CreatedAt: i.CreatedAt.Std(),
-		ExpiresAt: i.ExpiresAt.Std(),
-		Until:     render.TimeOrNull(i.Until),
+		ID:         i.ID.String(),
+		Groups:     access.GroupNames(r, i.Groups),
+		Note:       i.Note,
+		MadeBy:     cmp.Or(u.Username, c.ClientID, iam.ActorOperator),
+		MaxUses:    i.MaxUses,
+		Uses:       i.Uses,
+		CreatedAt:  i.CreatedAt.Std(),
+		ExpiresAt:  i.ExpiresAt.Std(),
+		Until:      render.TimeOrNull(i.Until),
+		IsOutsider: !i.ForStaff,
 	}
 }
 
-func describeNewAccount(r *store.Reader, groups []iam.ID) *api.NewAccountAccess {
-	out := &api.NewAccountAccess{IsOutsider: access.Newcomer(r, groups).Outsider, Applications: []string{}}
-	for _, app := range access.ApplicationsOfNewcomer(r, groups) {
+func describeNewAccount(r *store.Reader, i iam.Invitation) *api.NewAccountAccess {
+	out := &api.NewAccountAccess{IsOutsider: !i.ForStaff, Applications: []string{}}
+	for _, app := range access.ApplicationsOfNewcomer(r, i) {
 		out.Applications = append(out.Applications, app.Client.ClientID)
 	}
 	return out
@@ -147,13 +149,14 @@ func (a *API) createGroupInvitation(ctx context.Context, x *engine.Exchange, in 
 	}
 
 	issued, err := a.Accounts.CreateInvitation(ctx, accounts.NewInvitation{
-		Groups:  in.Groups,
-		Note:    in.Note,
-		MaxUses: in.MaxUses,
-		Seconds: in.ExpiresIn,
-		Until:   until,
-		By:      by(x),
-		Origin:  x.Origin(),
+		Groups:   in.Groups,
+		Note:     in.Note,
+		MaxUses:  in.MaxUses,
+		Seconds:  in.ExpiresIn,
+		Until:    until,
+		ForStaff: in.IsOutsider != nil && !*in.IsOutsider,
+		By:       by(x),
+		Origin:   x.Origin(),
 	})
 	if err != nil {
 		return out, err
@@ -162,7 +165,7 @@ func (a *API) createGroupInvitation(ctx context.Context, x *engine.Exchange, in 
 	x.Reflects(issued.Index)
 	err = a.Store.View(func(r *store.Reader) error {
 		out = describeGroupInvitation(r, a.actor(r, x), issued.Invitation)
-		out.NewAccount = describeNewAccount(r, issued.Groups)
+		out.NewAccount = describeNewAccount(r, issued.Invitation)
 		return nil
 	})
 

@@ -2,6 +2,7 @@ package access
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -74,8 +75,17 @@ func AfterSteps(r *store.Reader, b iam.Browser) Entry {
 // ErrExpired is the cause of the refusal for UserExpired.
 var ErrExpired = errors.New("the account has expired")
 
-func expiredRefusal() error {
+// ErrVisitExpired is ErrExpired for a visitor, who knows no administrator.
+var ErrVisitExpired = fmt.Errorf("%w, and is a visitor's", ErrExpired)
+
+func expiredRefusal(u iam.User) error {
 	refusal := iam.Errorf(iam.AccountDisabled, "The account has expired: ask an administrator to extend it.")
 	refusal.Cause = ErrExpired
+
+	if isVisitor(u) {
+		refusal = iam.Errorf(iam.AccountDisabled, "The account has expired: ask the person who invited you. "+
+			"They can have an administrator extend it.")
+		refusal.Cause = ErrVisitExpired
+	}
 	return refusal
 }

@@ -39,7 +39,7 @@ func ApplicationsAssigned(r *store.Reader, u iam.User) []Application {
 // For an application that is not limited, it says whether and how the group's outsiders enter.
 func ApplicationsOfGroup(r *store.Reader, group iam.ID) []Application {
 	all := ApplicationsAssigned(r, iam.User{Groups: []iam.ID{group}})
-	visitor := Resolve(r, Newcomer(r, []iam.ID{group}))
+	visitor := Resolve(r, Newcomer(r, iam.Invitation{Groups: []iam.ID{group}}))
 	for i := range all {
 		if app := &all[i]; !app.Client.Restricted() {
 			app.Paths = visitor.Paths(&app.Client)

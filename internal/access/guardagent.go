@@ -417,6 +417,6 @@ func agentChangesMember(a *Actor, t Target) *obstacle {
 }
 
 func agentInvites(a *Actor, t Target) *obstacle {
-	newcomer := Newcomer(a.at.State, []iam.ID{t.group.ID})
+	newcomer := Newcomer(a.at.State, iam.Invitation{Groups: []iam.ID{t.group.ID}})
 	return beyondAgentIf(a.protection.OfUser(newcomer) != "", "the new account would get protected access")
 }

@@ -180,7 +180,7 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	if o == nil && !old.ID.IsZero() {
 		o = unmetNeed(iam.ClientFields.Unmet(a.holds, &old, &next, iam.ClientFields.Differences(&old, &next)))
 	}
-	return cmp.Or(o, a.cannotReach(before, next), a.cannotLetOutsidersIn(old, next))
+	return cmp.Or(o, a.cannotReach(before, next), a.cannotTakeAudience(before, next), a.cannotLetOutsidersIn(old, next))
 }
 
 func changesKeys(old, next iam.Client) bool {

@@ -29,9 +29,9 @@ func OnAccountPage(user iam.ID) iam.Permissions {
 	return iam.Permissions{Scopes: []string{iam.ScopeReadProfile, iam.ScopeWriteProfile}, Person: user}
 }
 
-// MayInvite decides whether the actor may invite people into all of these groups.
-func MayInvite(actor *Actor, groups []iam.ID) error {
-	r := actor.at.State
+// MayInvite decides whether the actor may invite people into all groups of an invitation, and on its terms.
+func MayInvite(actor *Actor, i iam.Invitation) error {
+	r, groups := actor.at.State, i.Groups
 	organization := OrganizationOfGroups(r, groups)
 
 	for _, id := range (iam.User{Groups: groups}).InOrganization(organization).Groups {
@@ -46,13 +46,17 @@ func MayInvite(actor *Actor, groups []iam.ID) error {
 			return iam.Invalid("groups", "must not have groups of two organizations")
 		}
 	}
+
+	if i.ForStaff {
+		return mayInviteStaff(actor, groups)
+	}
 	return nil
 }
 
 // MakerMayInvite decides whether the maker of an invitation could create it now.
 func MakerMayInvite(m Moment, i iam.Invitation) error {
 	maker := actorOfMaker(m, i.Maker)
-	if err := MayInvite(maker, i.Groups); err != nil {
+	if err := MayInvite(maker, i); err != nil {
 		return err
 	}
 	if maker.holds.Grants(iam.ScopeAdminUsers) && !maker.invitationOutlastsMaker(i) {

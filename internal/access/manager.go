@@ -14,7 +14,9 @@ import (
 // managerChecks are the actions that a manager may take without their administrative scope, with the checks that replace the usual ones.
 var managerChecks = map[Action][]check{
 	ChangeMembers: {groupIsManageable, managerRemovesNoProvided, managerAddsNoDisabled, managerRemovalKeepsFactorRule, managerKeepsProtection},
-	AddMembers:    {groupIsManageable, managerDoesNotOutstay, givenByManagerEnds, managerKeepsFactorRule},
+	AddMembers: {
+		groupIsManageable, managerDoesNotOutstay, givenByManagerEnds, visitorDoesNotOutlastManager, managerKeepsFactorRule,
+	},
 	InviteMembers: {
 		groupIsManageable, managerInvitesColleagues, invitesNobodyToProtected, managerDoesNotOutstay, givesDefaultRole,
 	},

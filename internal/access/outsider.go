@@ -50,19 +50,19 @@ func AdmitsFewer(r *store.Reader, old, next *iam.Client) bool {
 
 func hadOutsiders(r *store.Reader) bool { return r.RuleMarks(iam.ID{}).HadOutsiders }
 
-// Newcomer returns the access of an account that an invitation to these groups would create now.
-func Newcomer(r *store.Reader, groups []iam.ID) iam.User {
-	u := iam.User{Groups: groups, Outsider: !r.CommandVersion().Predates(iam.InvitedAreOutsiders)}
+// Newcomer returns the access of an account that an invitation would create now.
+func Newcomer(r *store.Reader, i iam.Invitation) iam.User {
+	u := iam.User{Groups: i.Groups, Outsider: !i.ForStaff && !r.CommandVersion().Predates(iam.InvitedAreOutsiders)}
 	settings, _ := r.Settings()
 	if role, exists := r.RoleByName(settings.DefaultRole); exists {
 		u.Roles = []iam.ID{role.ID}
 	}
-	return u.InOrganization(OrganizationOfGroups(r, groups))
+	return u.InOrganization(OrganizationOfGroups(r, i.Groups))
 }
 
 // ApplicationsOfNewcomer returns the applications that the Newcomer can use, apart from Keystone's own command line.
-func ApplicationsOfNewcomer(r *store.Reader, groups []iam.ID) []Application {
-	return slices.DeleteFunc(ApplicationsAssigned(r, Newcomer(r, groups)), func(app Application) bool {
+func ApplicationsOfNewcomer(r *store.Reader, i iam.Invitation) []Application {
+	return slices.DeleteFunc(ApplicationsAssigned(r, Newcomer(r, i)), func(app Application) bool {
 		return app.Client.ClientID == iam.CommandLineClient
 	})
 }

@@ -28,7 +28,7 @@ func (d Decision) Refusal(u iam.User) error {
 		return iam.Errorf(iam.AccountDisabled, "The organization of this account is disabled.").
 			Because(iam.CauseOrganizationDisabled)
 	case UserExpired:
-		return expiredRefusal()
+		return expiredRefusal(u)
 	case UserBlocked, FeedExpired, ClockBehindFeed:
 		return d.SiteRefusal(iam.AccountDisabled)
 	case OwnerWithdrawn:

@@ -24,6 +24,8 @@ type Invitation struct {
 	Until Time `cbor:"11,keyasint,omitempty"`
 	// Epoch is the number of the epoch in which it was created. A restore must end it, because it would give spent uses back.
 	Epoch uint64 `cbor:"12,keyasint,omitempty"`
+	// ForStaff says that the accounts that are created with the invitation are no outsiders.
+	ForStaff bool `cbor:"13,keyasint,omitempty" since:"12"`
 }
 
 // Limits of invitations.

@@ -19,6 +19,7 @@ const (
 	RequestGone       Code = "request_gone"
 	TooManyRequests   Code = "too_many_requests"
 	WrongInvitation   Code = "wrong_invitation"
+	VisitExpired      Code = "visit_expired"
 )
 
 // GroupChange is what a manager has just done.
@@ -222,7 +223,7 @@ type joinTexts struct {
 	CodeTitle, CodeExplain, Code, CodeHint, CodeSubmit, WrongCode string
 	Title, Name, Email, Submit, WithAccount, NewAccount           string
 	Welcome, SignedIn, Continue, SignInNext                       string
-	ExpiredTitle, Expired, Renew                                  string
+	ExpiredTitle, Expired, Renew, VisitExpired                    string
 }
 
 // groupSentence is sentence for the reasons in this file and in organization.go.
@@ -240,6 +241,7 @@ func (t *texts) groupSentence(code Code) (sentence string, known bool) {
 		TooManyRequests:   t.Request.TooMany,
 		WrongInvitation:   t.Join.WrongCode,
 		OutlastsManager:   g.OutlastsManager,
+		VisitExpired:      t.Join.VisitExpired,
 
 		NotAllowedForPerson: t.Organization.NotAllowed,
 		GroupInUse:          t.Organization.GroupInUse,

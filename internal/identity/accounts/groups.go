@@ -114,7 +114,7 @@ func (s *Service) ChangeMembers(ctx context.Context, c MemberChange) (total fsm.
 }
 
 // CountExpiringBefore returns how many of these people have an account that expires before the end of a membership.
-// A membership doesn't extend an account, because an administrator may have set that date.
+// A membership extends only a visitor's account; see access.AccountEndWith.
 func (s *Service) CountExpiringBefore(people []iam.ID, end iam.Time) (n int, err error) {
 	err = s.State.Read(func(r *store.Reader) error {
 		for _, id := range iam.SortedIDs(people) {

@@ -28,6 +28,7 @@ type NewInvitation struct {
 	By      By
 	Origin  fsm.Origin
 
+	ForStaff  bool   // see iam.Invitation
 	RequestID iam.ID // if it is set, a second request with this id gets state.ErrRepeated
 }
 
@@ -43,6 +44,8 @@ type IssuedInvitation struct {
 // CreateInvitation creates an invitation, if the caller may invite people into all of its groups.
 func (s *Service) CreateInvitation(ctx context.Context, n NewInvitation) (out IssuedInvitation, err error) {
 	i := iam.Invitation{ID: iam.NewID(), Note: typed.Line(n.Note), MaxUses: cmp.Or(n.MaxUses, 1), Until: n.Until}
+	i.ForStaff = n.ForStaff
+
 	if err := s.State.ReadLatest(ctx, func(r *store.Reader) (err error) {
 		actor := s.actor(r, n.By)
 		if i.Groups, err = groupsKnownTo(r, actor, n.Groups); err != nil {
@@ -54,7 +57,7 @@ func (s *Service) CreateInvitation(ctx context.Context, n NewInvitation) (out Is
 
 		first, _ := r.Group(i.Groups[0])
 		n.Origin.Agent = actor.AgentForMembers(first)
-		return access.MayInvite(actor, i.Groups)
+		return access.MayInvite(actor, i)
 	}); err != nil {
 		return out, err
 	}
@@ -129,6 +132,7 @@ type OpenedInvitation struct {
 	Organization iam.ID // that a new account joins
 
 	digest []byte
+	groups []iam.ID
 }
 
 // OpenInvitation returns the invitation with this token or short code, without using it.
@@ -146,6 +150,7 @@ func (s *Service) OpenInvitation(ctx context.Context, text string) (OpenedInvita
 			Maker:        i.Maker,
 			Organization: access.OrganizationOfGroups(r, i.Groups),
 			digest:       i.Digest,
+			groups:       i.Groups,
 		}, found && access.InvitationWorks(s.moment(r), i)
 	})
 	if err != nil || !works {
@@ -213,6 +218,23 @@ func checkNewcomersUsername(r *store.Reader, name string) error {
 		return iam.Errorf(iam.Conflict, "The username is already taken.").Breaks(iam.RuleTaken)
 	}
 	return login.CheckChosenUsername(r, name)
+}
+
+// AccessEndAfterJoining returns when the access ends that an invitation gives to an existing account. It is 0 for never.
+func (s *Service) AccessEndAfterJoining(i OpenedInvitation, user iam.ID) (end iam.Time, err error) {
+	err = s.State.Read(func(r *store.Reader) error {
+		u, _ := r.User(user)
+		for _, group := range i.groups {
+			u.ExpiresAt = access.AccountEndWith(s.moment(r), u, group, i.Until)
+		}
+
+		end = i.Until
+		if u.ExpiresBefore(end) {
+			end = u.ExpiresAt
+		}
+		return nil
+	})
+	return end, err
 }
 
 // JoinWithAccount adds somebody who is signed in to the groups of an invitation, and returns the log index.

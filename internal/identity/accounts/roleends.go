@@ -30,6 +30,9 @@ func (c UserChange) limitRoles(r *store.Reader, u *iam.User) error {
 			return iam.Invalid("role_ends", "can't change the end date of the role %q, because the user gets that role from another system. "+
 				"Make the change in the user's LDAP directory or identity provider", role.Name)
 		default:
+			if c.ExpiresAt == nil {
+				u.ExpiresAt = access.AccountEndWith(access.Moment{State: r, Now: r.Now()}, *u, role.ID, ends[name])
+			}
 			*u = u.WithTerms(iam.MembershipTerms{ID: role.ID, Until: ends[name]})
 		}
 	}

@@ -19,7 +19,7 @@ type tenancy struct {
 }
 
 // personalAccounts is the tenant of all personal Microsoft accounts, which idp may also call live.com.
-const personalAccounts = "9188040d-6c67-4c5b-b112-36a304b66dad"
+const personalAccounts = iam.MicrosoftPersonalTenant
 
 func (c claims) tenancy(issuer string) tenancy {
 	text := func(claim any) string {

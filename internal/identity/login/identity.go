@@ -63,8 +63,10 @@ func (s *Service) SignUp(ctx context.Context, o fsm.Origin, n SignUp) (iam.User,
 	wish := cmp.Or(UsernameFrom(n.Username), UsernameFrom(n.Email), lengthened(n.Username), lengthened(n.Email), "user")
 	if err := s.State.Read(func(r *store.Reader) error {
 		p, _ := r.Provider(n.Link.Provider)
-		isStranger := p.OpenToAnybody() || !u.Organization.IsZero()
-		if isStranger && access.IsReservedName(r, wish, u.ID) {
+		u.Outsider = p.SignsUpOutsiders(s.Settings())
+
+		isStranger := p.OpenToAnybody() || u.Outsider || !u.Organization.IsZero()
+		if (isStranger && access.IsReservedName(r, wish, u.ID)) || (u.Outsider && access.IsFreedUsername(r, wish)) {
 			wish = withRandomSuffix(wish)
 		}
 		return nil

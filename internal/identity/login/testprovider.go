@@ -31,7 +31,7 @@ func (s *Service) TestProvider(ctx context.Context, by iam.Permissions, p iam.Pr
 		if p.Kind == iam.ProviderLDAP && report.Problem() == nil {
 			s.testKnownPeople(ctx, report, p)
 		}
-		report.Add("new people", whatNewPeopleGet(p), nil)
+		report.Add("new people", whatNewPeopleGet(p, s.Settings()), nil)
 		return report, nil
 	}
 
@@ -70,13 +70,15 @@ func (s *Service) testKnownPeople(ctx context.Context, report *federation.Report
 	}
 }
 
-func whatNewPeopleGet(p iam.Provider) string {
+func whatNewPeopleGet(p iam.Provider, settings iam.Settings) string {
 	switch {
 	case !p.SignUp:
 		return "get no account, because sign-up is off. To have accounts created, update the provider with --sign-up"
 	case p.Kind == iam.ProviderSAML && !p.TrustEmail && len(p.Domains) == 0:
 		return "get no account if they have an email address, because Keystone can't tell whether the address really belongs to the person. " +
 			"If this provider assigns the addresses, update the provider with --domain or --trust-email"
+	case p.SignsUpOutsiders(settings):
+		return "get an outsider's account when they first sign in, because registration is off"
 	}
 	return "get an account when they first sign in"
 }

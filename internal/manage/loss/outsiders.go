@@ -18,6 +18,8 @@ const maxOutsiders = 100
 // DescribeProviderChanges warns of the surprising effects of limiting, disabling or deleting providers.
 func DescribeProviderChanges(before, after *store.Reader, written []iam.ID, by iam.Permissions) (warnings []string) {
 	for _, id := range written {
+		warnings = append(warnings, warnOfNewStrangers(before, after, id)...)
+
 		old, existed := before.Provider(id)
 		if !existed {
 			continue
@@ -50,9 +52,10 @@ func warnOfOwnedAccounts(r *store.Reader, deleted iam.Provider) []string {
 		"A new provider with the same name does not get them.", deleted.Name, plural.People(count))}
 }
 
-// DescribeOutsiders warns of the people who can sign in although the provider no longer admits them.
+// DescribeOutsiders warns of the people who can sign in although the provider no longer admits them, and of the
+// strangers who can sign up.
 func DescribeOutsiders(r *store.Reader, p iam.Provider, by iam.Permissions) []string {
-	return warnOfOutsiders(p, remainingOutsiders(r, r, p), by)
+	return append(warnOfStrangers(r, p), warnOfOutsiders(p, remainingOutsiders(r, r, p), by)...)
 }
 
 // remainingOutsiders returns the users who can still sign in although the provider no longer admits them, because it

@@ -57,7 +57,7 @@ func (s *Site) devicePages(user iam.ID) (passwords, wifi string, err error) {
 // groupOpensWiFi tells whether a new account in these groups could create a password for a RADIUS application.
 func (s *Site) groupOpensWiFi(groups []iam.ID) (opens bool, err error) {
 	err = s.State.Read(func(r *store.Reader) error {
-		held := access.Resolve(r, access.Newcomer(r, groups))
+		held := access.Resolve(r, access.Newcomer(r, iam.Invitation{Groups: groups}))
 		opens = slices.ContainsFunc(s.SignIn.OAuth.View.DevicePasswordClients(), func(c *iam.Client) bool { return speaksRADIUS(c) && held.Opens(c) })
 		return nil
 	})

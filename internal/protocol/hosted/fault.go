@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/web/pages"
@@ -50,6 +51,9 @@ func faultsOf(err error, now iam.Time) []pages.Fault {
 		}
 		if errors.Is(err, login.ErrExpired) {
 			f.Code = pages.AccountExpired
+		}
+		if errors.Is(err, access.ErrVisitExpired) {
+			f.Code = pages.VisitExpired
 		}
 		f.Code = cmp.Or(siteFaults[iam.CauseOf(err)], f.Code)
 	case iam.PasswordExpired:

@@ -162,15 +162,15 @@ func (s *Site) printSlip(ctx context.Context, q *Request, b *iam.Browser, page *
 	if slip.WiFi, err = s.groupOpensWiFi(i.Groups); err != nil {
 		return nil, err
 	}
-	if slip.Applications, err = s.applicationsOfNewcomer(i.Groups); err != nil {
+	if slip.Applications, err = s.applicationsOfNewcomer(i.Invitation); err != nil {
 		return nil, err
 	}
 	return s.show(q, &Reply{Index: i.Index}, http.StatusOK, slip)
 }
 
-func (s *Site) applicationsOfNewcomer(groups []iam.ID) (names []string, err error) {
+func (s *Site) applicationsOfNewcomer(i iam.Invitation) (names []string, err error) {
 	err = s.State.Read(func(r *store.Reader) error {
-		for _, app := range access.ApplicationsOfNewcomer(r, groups) {
+		for _, app := range access.ApplicationsOfNewcomer(r, i) {
 			names = append(names, app.Client.Name)
 		}
 		return nil
@@ -188,7 +188,11 @@ func (s *Site) describeManagedGroup(r *store.Reader, q *Request, b *iam.Browser,
 
 	page.Name = g.Name
 	page.MayAdd = access.MayActFor(actor, access.AddMembers, access.OfGroup(g)) == nil
-	page.MayInvite = access.MayInvite(actor, []iam.ID{id}) == nil
+	page.MayInvite = access.MayInvite(actor, iam.Invitation{Groups: []iam.ID{id}}) == nil
+	if !g.Organization.IsZero() { // the invited people become colleagues, not visitors
+		page.InviteTerm.For = pages.NoEnd
+	}
+
 	page.OnlyColleagues = !actor.Sees(iam.ID{})
 	page.MayRename = access.MayActFor(actor, access.UpdateGroup, access.OfGroup(g)) == nil
 	_, page.NewName, _ = iam.SplitOrganizationGroup(g.Name)

@@ -162,12 +162,12 @@ func (s *Site) joinWithAccount(ctx context.Context, q *Request, b *iam.Browser, 
 		return nil, err
 	}
 
-	user, err := s.Login.UserByID(b.UserID)
+	end, err := s.Accounts.AccessEndAfterJoining(i, b.UserID)
 	if err != nil {
 		return nil, err
 	}
-	if user.ExpiresBefore(i.Until) { // an invitation doesn't extend an account
-		page.Until = user.ExpiresAt.Std()
+	if end != 0 {
+		page.Until = end.Std()
 	}
 
 	page.Person, page.Other = &person, with(PathJoin, fieldToken, q.value(fieldToken), fieldOther, "1")

@@ -285,6 +285,9 @@ func tokenNotes(f view.Finding, reader *iam.Client) []string {
 	note(len(lost) > 0, "The token was issued with scopes that its owner no longer has: "+strings.Join(lost, " ")+".")
 	note(f.Worth.KeyThumbprint != "", "The token is bound to a DPoP key. Send it with the header \"Authorization: DPoP\" and a DPoP proof.")
 	note(f.Worth.CertThumbprint != "", "The token is bound to a TLS client certificate, and works only on connections with that certificate.")
+	note(f.Worth.Outsider && !f.Worth.APIKey && iam.IsKeystoneItself(f.Worth.ClientID),
+		"The token is from an outsider's sign-in without an application. It works with introspection, "+
+			"but a service that verifies signatures refuses its audience.")
 	note(f.Worth.APIKey, "This is an API key. It works with introspection, but has no signature that a service could verify.")
 	return notes
 }

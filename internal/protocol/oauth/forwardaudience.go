@@ -13,7 +13,7 @@ import (
 // Only the application's client_id counts as its name. Its own audiences are the services that it calls, and other
 // clients may call these too.
 func isMeantFor(c *token.Claims, app *iam.Client) bool {
-	isPersonsOwn := c.Type == token.TypeAccess && (c.ClientID == "" || c.ClientID == iam.CommandLineClient)
+	isPersonsOwn := c.Type == token.TypeAccess && iam.IsKeystoneItself(c.ClientID)
 	return c.ClientID == app.ClientID || isPersonsOwn || c.APIKey || slices.Contains(c.Audience, app.ClientID)
 }
 

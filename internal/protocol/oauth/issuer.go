@@ -193,6 +193,10 @@ func (s *Service) accessClaims(a authorization, issued iam.Time) (*token.Claims,
 		return nil, nil, err
 	}
 
+	if c.Outsider && iam.IsKeystoneItself(c.ClientID) && s.State.CommandVersion().Has(iam.OutsidersHaveOwnAudience) {
+		c.Audience = iam.ToOutsiderAudiences(c.Issuer, c.Audience)
+	}
+
 	granted := c.Scope
 	if err := s.View.Keys().Fit(c, s.Now()); err != nil {
 		return nil, nil, err

@@ -216,6 +216,9 @@ func (m *memory) genuine(known *remembered, raw []byte, now iam.Time) *remembere
 	if err != nil {
 		return nil
 	}
+	if iam.IsKeystoneItself(claims.ClientID) {
+		iam.RestoreOutsiderAudiences(claims.Issuer, claims.Audience)
+	}
 	if client, found := m.clients.Load(claims.ClientID); found {
 		claims.ClientID = client.ClientID // one text for all tokens of a client
 	}

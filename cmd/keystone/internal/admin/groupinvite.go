@@ -42,10 +42,11 @@ func invitationCreateCommand() *cobra.Command {
 		Args:  cobra.MinimumNArgs(1),
 		Long: "Creates a link and a short code with which people join groups. People without an account create their account when they use the invitation.\n\n" +
 			"A new account is an outsider: it can use only the applications that name one of its groups or roles. " +
-			"To add a colleague who needs all applications that are not limited, use \"keystone user create\" instead.\n\n" +
+			"To invite employees, who need all applications that are not limited, pass --outsider=false.\n\n" +
 			"To set an end time for the memberships and the new accounts, use --for or --until. The duration in --for is counted from the moment when you create the invitation.",
 		Example: `  keystone invitation create Guests --for 1d --note "Dana Reyes" --print slip.html
-  keystone invitation create Interns Wiki --uses 20 --valid-for 48h --until 2030-06-30`,
+  keystone invitation create Interns Wiki --uses 20 --valid-for 48h --until 2030-06-30
+  keystone invitation create Sales --uses 20 --outsider=false`,
 	}))
 
 	f := cmd.Flags()
@@ -55,6 +56,8 @@ func invitationCreateCommand() *cobra.Command {
 	cli.SetsField(f, "expires_in", "valid-for")
 	note := f.String("note", "", "note about the recipient or the purpose of the invitation")
 	sheet := f.String("print", "", "also write a printable page with the QR code to this HTML file, which must not exist yet")
+	outsider := f.Bool("outsider", true, "whether new accounts are outsiders; --outsider=false invites employees")
+	cli.SetsField(f, "is_outsider", "outsider")
 	membershipEndFlags(cmd, "the guests' access")
 	cmd.RunE = func(cmd *cobra.Command, groups []string) error {
 		until, _, err := readMembershipEnd(cmd)
@@ -67,14 +70,19 @@ func invitationCreateCommand() *cobra.Command {
 			return cli.BadValue("valid-for", "must be from 1m to 720h")
 		}
 
+		request := api.GroupInvitationRequest{
+			Groups:    groups,
+			Note:      *note,
+			MaxUses:   *uses,
+			ExpiresIn: int64(*validFor / time.Second),
+			Until:     until,
+		}
+		if !*outsider {
+			request.IsOutsider = outsider
+		}
+
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
-			made, err := inSheetLanguage(cmd, c).CreateGroupInvitation(ctx, api.GroupInvitationRequest{
-				Groups:    groups,
-				Note:      *note,
-				MaxUses:   *uses,
-				ExpiresIn: int64(*validFor / time.Second),
-				Until:     until,
-			})
+			made, err := inSheetLanguage(cmd, c).CreateGroupInvitation(ctx, request)
 			if err != nil {
 				return err
 			}
@@ -122,7 +130,7 @@ func adviseOnOutsiders(cmd *cobra.Command, i api.GroupInvitation) {
 
 	fmt.Fprintf(cmd.ErrOrStderr(), "A new account is an outsider, and can use only applications that name one of its groups or roles.\n"+
 		"To open another application to it, run: keystone client update CLIENT_ID --add-admit %s\n"+
-		"To make it an ordinary account, run: keystone user update USER --outsider=false\n", cli.ShellWord(i.Groups[0]))
+		"To invite employees instead, create the invitation with --outsider=false.\n", cli.ShellWord(i.Groups[0]))
 }
 
 func shownAccessEnd(until *time.Time) string {
@@ -150,9 +158,17 @@ func invitationListCommand() *cobra.Command {
 
 			rows := make([]table.Row, 0, len(all.Invitations))
 			for _, i := range all.Invitations {
-				rows = append(rows, table.Row{i.ID, strings.Join(i.Groups, "\n"), i.Note, i.MadeBy, fmt.Sprintf("%d of %d", i.Uses, i.MaxUses), i.ExpiresAt, shownAccessEnd(i.Until)})
+				rows = append(rows, table.Row{
+					i.ID, strings.Join(i.Groups, "\n"), i.Note, i.MadeBy, fmt.Sprintf("%d of %d", i.Uses, i.MaxUses),
+					i.ExpiresAt, shownAccessEnd(i.Until), yes(i.IsOutsider),
+				})
 			}
-			return cli.Present(cmd, all, table.Row{"id", "groups", "note", cli.Optional("made by"), cli.Optional("used"), "works until", cli.Optional("access ends")}, rows)
+
+			header := table.Row{
+				"id", "groups", "note", cli.Optional("made by"), cli.Optional("used"),
+				"works until", cli.Optional("access ends"), cli.Optional("outsiders"),
+			}
+			return cli.Present(cmd, all, header, rows)
 		})
 	}
 	return cmd

@@ -211,6 +211,9 @@ func checkOwnGroupAPI(c *twoCompanies) {
 
 	invitation := c.idIn(c.wants(201, "kim", "POST /admin/invitations", `{"groups":["org/acme/Trade"]}`))
 	c.wants(201, "root", "POST /admin/invitations", `{"groups":["org/acme/Trade"]}`)
+	for _, user := range []string{"kim", "root"} {
+		c.wants(422, user, "POST /admin/invitations", `{"groups":["org/acme/Trade"],"is_outsider":false}`)
+	}
 	c.lacks(c.wants(200, "kim", "GET /admin/invitations", ""), "root")
 	c.wants(404, "gus", "DELETE /admin/invitations/"+invitation, "")
 	c.wants(200, "kim", "DELETE /admin/invitations/"+invitation, "")
@@ -437,6 +440,7 @@ func checkOwnGroupPages(c *twoCompanies) {
 	page := c.signIn("kim", "/account").Follow("nav-groups")
 	page.Submit("name", " ").Shows("Please fill this in")
 	page.Submit("name", "Crew").Shows("The group was created.").Shows("org/acme/Crew")
+	page.Shows(`<option value="never" selected>`) // invited colleagues get no end by default
 	page.Submit("person", "gina", "for", "never").Shows("Nobody has this username")
 	page.Submit("person", "joe", "for", "never").Shows("The person is now a member.")
 	page.Submit("name", "Deck").Shows("The group was renamed.").Shows("org/acme/Deck")

@@ -252,6 +252,7 @@ var shortCodeOnPage = regexp.MustCompile(`id="slip-code"[^>]*>([A-Z-]{14})<`)
 
 func checkVisitorSlip(m *managedTeam) {
 	page, guest := m.groupPage(), m.name+"-guest"
+	page.Shows(`<option value="1d" selected>`)
 	page.Submit("people", "0", "for", "1d").Shows(`id="people-fault"`)
 	code := shortCodeOnPage.FindStringSubmatch(page.Submit("people", "1", "note", "Dana", "for", "1d").Shows(`id="access-ends"`).Page)[1]
 
@@ -269,12 +270,21 @@ func checkVisitorSlip(m *managedTeam) {
 	m.catchUp()
 	m.opens(testcluster.Issuer+"/join").Submit("code", code).Shows("wrong, used up or expired")
 
-	// Neither a longer membership nor another invitation extends the account.
-	expiry := m.endOf(guest).UTC().Format("2 January 2006, 15:04")
-	m.groupPage().Submit("person", guest, "for", "30d").Shows("account expires before").Shows("expires on " + expiry)
+	// A longer membership or another invitation extends the account.
+	const shown = "2 January 2006, 15:04"
+	if page := m.groupPage().Submit("person", guest, "for", "7d").Page; strings.Contains(page, "account expires before") {
+		m.t.Error("the account has kept its end")
+	}
 	longer := api.GroupInvitationRequest{Groups: []string{m.group}, Until: new(time.Now().AddDate(0, 0, 60))}
 	made, err := m.asLead.CreateGroupInvitation(m.t.Context(), longer)
 	m.must(nil, err)
+	b.Open(made.URL).Shows("Your access ends on " + longer.Until.UTC().Format(shown))
+
+	// An end that an administrator has set stays.
+	end := time.Now().AddDate(0, 0, 2).Truncate(time.Second)
+	m.must(m.operator.UpdateUser(m.t.Context(), guest, api.UpdateUserRequest{ExpiresAt: api.To(&end)}))
+	expiry := end.UTC().Format(shown)
+	m.groupPage().Submit("person", guest, "for", "30d").Shows("account expires before").Shows("expires on " + expiry)
 	b.Open(made.URL).Shows("Your access ends on " + expiry)
 }
 

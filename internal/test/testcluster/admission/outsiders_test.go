@@ -84,6 +84,10 @@ func TestOutsiders(t *testing.T) {
 		"who may let them in":    checkWhoAdmitsOutsiders,
 		"previews":               checkOutsiderPreviews,
 		"colleagues stay inside": checkColleaguesAreNoOutsiders,
+		"their own audience":     checkOutsiderAudience,
+		"inviting employees":     checkInvitingEmployees,
+		"extending a visit":      checkExtendingAVisit,
+		"an expired visitor":     checkExpiredVisitor,
 	} {
 		t.Run(name, func(t *testing.T) { check(e.newVisitor(t, wayIn{}).newManagedTeam().inviteGuest()) })
 	}

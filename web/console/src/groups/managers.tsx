@@ -119,17 +119,19 @@ const inviteAction = (group: Group): Action => ({
 			<Lifetime invitation />
 			<Field label="Number of people" name="max_uses" type="number" min={1} max={1000} defaultValue={1} required />
 			<Field label="Access ends" name="until" type="datetime-local" hint="The invited people lose their membership on this date, and accounts that were created with the invitation expire. Leave this empty for no end date." />
+			{!group.organization && <Check label="Invite employees" name="staff" hint="New accounts can then use every application that is not limited. Otherwise they are outsiders, who can use only the applications that admit them." />}
 			<Field label="Note" name="note" maxLength={100} hint="For example, the name of the invited person. Invited people don't see this note." />
 			<Picker legend="Further groups" name="groups" source={groupSource} except={group.name} />
 		</>
 	),
 	run: async (entered) => {
-		const body = { groups: [group.name, ...entered.all("groups")], max_uses: entered.number("max_uses"), expires_in: entered.number("expires_in"), until: entered.time("until"), note: entered.text("note") };
+		const body = { groups: [group.name, ...entered.all("groups")], max_uses: entered.number("max_uses"), expires_in: entered.number("expires_in"), until: entered.time("until"), note: entered.text("note"), is_outsider: entered.checked("staff") ? false : undefined };
 		return <Issued invitation={await must(call.POST("/api/v1/admin/invitations", { body }))} />;
 	},
 });
 
-const termsOf = ({ max_uses: people, expires_at: expires, until }: Invitation) => `The invitation is for ${people === 1 ? "one person" : `up to ${counted(people, "person", "people")}`}, and is valid until ${exactly(expires)}.${until ? ` Access to the group ends on ${exactly(until)}.` : ""}`;
+const termsOf = ({ max_uses: people, expires_at: expires, until, is_outsider: outsider }: Invitation) =>
+	`The invitation is for ${people === 1 ? "one person" : `up to ${counted(people, "person", "people")}`}, and is valid until ${exactly(expires)}.${until ? ` Access to the group ends on ${exactly(until)}.` : ""}${outsider ? "" : " New accounts are not outsiders."}`;
 
 function Issued({ invitation }: { invitation: Invitation }) {
 	return (
