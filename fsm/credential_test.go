@@ -40,6 +40,7 @@ func TestProviderChanges(t *testing.T) {
 			p := trustedProvider()
 			p.Kind, p.Issuer, p.Secret, p.Organizations = iam.ProviderGoogle, "https://accounts.google.com", []byte{1}, []string{"example.org"}
 			m.do(&PutProvider{Provider: p})
+			m.now = m.now.Add(time.Minute) // the provider has not created this account
 			m.do(link(bob, "bob"))
 
 			for i, proofs := range [][]Proof{password(), viaProvider("bob", false), viaProvider("bob", true)} {

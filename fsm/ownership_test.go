@@ -354,7 +354,7 @@ func TestHandOverOfALeaverLetsNobodyIn(t *testing.T) {
 }
 
 func TestProviderInheritsAccountsAtTheUpgrade(t *testing.T) {
-	c := newCompany(t, OldestVersion)
+	c := newCompany(t, uint64(iam.ProvidersOwnAccounts)-1)
 	worker, admin := c.hire(3, ourTenant), c.hire(4, ourTenant, roleAdmin)
 	c.do(&SetPassword{ID: worker.User, New: NewPassword{Hash: "hash", OldHash: iam.UnusableHash}})
 	start := signIn(c.machine, worker.User, 9)
@@ -473,9 +473,8 @@ func TestSSHKeysHaveTheLimitOfKeys(t *testing.T) {
 	wantKeys("after a sign-in", 1)
 }
 
-// TestOwnersAreNewInThisVersion has only commands of the version before, whose outcomes differ.
-func TestOwnersAreNewInThisVersion(t *testing.T) {
-	for _, version := range []uint64{OldestVersion, Version()} {
+func TestOldEntriesGiveProvidersNoAccounts(t *testing.T) {
+	for _, version := range []uint64{uint64(iam.ProvidersOwnAccounts) - 1, Version()} {
 		m := peopled(t)
 		m.atVersion(version)
 		p := provider(1, "acme")

@@ -87,6 +87,14 @@ func TestUpgradedSiteReadsAllRowsAgain(t *testing.T) {
 	}
 
 	v.carryFeed()
+	if _, err := v.ship.Store.Update(func(tx *store.Tx) error { // as if the site had not known this field
+		c, _ := tx.Client(wiki.ID)
+		c.AdmittedGroups = nil
+		tx.PutClient(c)
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
 
 	if c, all := aboard(); !c.Active || len(c.AdmittedGroups) != 0 || all {
 		t.Fatalf("before the upgrade the site has %+v, and asks for all rows: %v", c, all)

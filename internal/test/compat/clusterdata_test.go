@@ -59,15 +59,15 @@ func TestRecordedClusters(t *testing.T) {
 	}
 }
 
-// TestUpgradeCheckOfOlderEntries runs the check of 0.10.0, which calls any difference between two replays a bug.
+// TestUpgradeCheckOfOlderEntries runs the check of the last release, which calls any difference between two replays a bug.
 func TestUpgradeCheckOfOlderEntries(t *testing.T) {
 	t.Parallel()
-	installed := release.Named("0.10.0").Program(t)
+	installed := release.Last().Program(t)
 	today := release.Build(t, release.Root(t))
 
 	for recording, step := range map[string]string{
-		"0.10.0-held":           `"keystone upgrade finish"`,
-		"0.10.0-upgraded-three": `"upgrade check"`,
+		"0.10.0-upgraded-three": `"keystone upgrade finish"`,
+		"0.11.0-upgraded-three": `"upgrade check"`,
 	} {
 		n := newNode(t, installed).unpackFolder(clusterFixture(recording, "a.tar.gz"))
 		cmd := n.command("upgrade", "check", today)

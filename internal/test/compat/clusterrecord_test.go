@@ -40,6 +40,7 @@ var clusterRecordings = map[string]struct {
 	"0.10.0-held":            {"0.9.0", 3, (*recorder).holdUpgrade},
 	"0.10.0-upgraded-single": {"0.9.0", 1, (*recorder).finishUpgrade},
 	"0.10.0-upgraded-three":  {"0.9.0", 3, (*recorder).finishUpgrade},
+	"0.11.0-upgraded-three":  {"0.10.0", 3, (*recorder).switchBackupFormat},
 }
 
 // recordedPorts stay in the recorded folders, whose nodes dial them at their next start. No test listens there.
@@ -164,16 +165,21 @@ func (n *node) stallFlushes() func() {
 }
 
 func (r *recorder) backUp() {
-	database := r.installContinuousBackup()
+	database := r.installContinuousBackup("0.10.0")
 	r.round(r.nodes...)
 	r.round(r.nodes...)
 	r.keepContinuousBackup(database)
 }
 
-func (r *recorder) holdUpgrade() { r.keepContinuousBackup(r.beginUpgrade()) }
+func (r *recorder) holdUpgrade() { r.keepContinuousBackup(r.beginUpgrade("0.10.0")) }
 
-func (r *recorder) finishUpgrade() {
-	database := r.beginUpgrade()
+func (r *recorder) finishUpgrade() { r.upgradeTo("0.10.0") }
+
+// switchBackupFormat leaves a chain of format 1 that goes on in format 2.
+func (r *recorder) switchBackupFormat() { r.upgradeTo("0.11.0") }
+
+func (r *recorder) upgradeTo(next string) {
+	database := r.beginUpgrade(next)
 	r.nodes[0].run("upgrade", "finish", "--yes")
 	r.facts.CommandVersion++
 	r.nodes.awaitAgreement(r.facts.CommandVersion)
@@ -182,7 +188,7 @@ func (r *recorder) finishUpgrade() {
 }
 
 // beginUpgrade leaves entries of the first release in the log, and on a single node also a spare of that release.
-func (r *recorder) beginUpgrade() (database string) {
+func (r *recorder) beginUpgrade(next string) (database string) {
 	r.round(r.nodes...)
 	if len(r.nodes) == 1 {
 		r.nodes[0].run("cluster", "compact")
@@ -190,17 +196,17 @@ func (r *recorder) beginUpgrade() (database string) {
 	}
 	r.nodes[0].run("settings", "set", "KEYSTONE_HOLD_UPGRADES=true")
 
-	database = r.installContinuousBackup()
+	database = r.installContinuousBackup(next)
 	r.round(r.nodes...)
 	return database
 }
 
-// installContinuousBackup restarts the nodes with release 0.10.0, and waits for the first copy of the state.
-func (r *recorder) installContinuousBackup() (database string) {
+// installContinuousBackup restarts the nodes with a release, and waits for the first copy of the state.
+func (r *recorder) installContinuousBackup(version string) (database string) {
 	database = testpostgres.Database(r.T)
 	r.nodes.stop()
 	for _, n := range r.nodes {
-		n.program = release.Named("0.10.0").Program(r.T)
+		n.program = release.Named(version).Program(r.T)
 		n.env = append(n.env, "KEYSTONE_CONTINUOUS_BACKUP="+database)
 	}
 	r.nodes.start()

@@ -213,7 +213,7 @@ var plots = []struct {
 		s.manage("POST", s.userPath()+"/lock-down", "")
 		s.refuses(first, access, renewal)
 		s.manage("POST", s.userPath()+"/reset-password", `{"new_password":"`+secondPassword+`"}`)
-		s.manage("PATCH", s.userPath(), `{"is_active":true}`)
+		s.manage("PATCH", s.userPath(), `{"is_active":true,"false_alarm":true}`)
 		s.accepts(signIn(s.name, secondPassword))
 	}},
 	{"reused-name", func(s *story) {
