@@ -173,6 +173,8 @@ type ProviderTest struct {
 	Problem string `json:"problem"`
 	// The steps of the test, in order.
 	Steps *[]ProviderTestStep `json:"steps,omitzero"`
+	// Whether the provider offers the scope `offline_access`, and `recheck` can be turned on for it.
+	OffersRecheck bool `json:"offers_recheck,omitzero"`
 }
 
 // ProviderTestStep is one step in the test of an identity provider.

@@ -285,6 +285,7 @@ func heaviest(t *testing.T, m *machine) map[Kind]Command {
 		kindConfirmSignIn:        &ConfirmSignIn{Link: iam.Link{User: nth('U', 1), Provider: id('I', 1), Subject: "1"}},
 		kindInheritAccounts:      &InheritAccounts{Provider: id('I', 1)},
 		kindChangeProviderTokens: heaviestTokenChanges(),
+		kindNoteKeyWarnings:      &NoteKeyWarnings{Users: slices.Repeat([]iam.ID{nth('U', 1)}, MaxKeyWarnings)},
 		kindContinueSignOut:      &ContinueSignOut{Provider: id('I', 1)},
 		kindSetPosix:             &SetPosix{Owner: bob, Choice: iam.PosixChoice{Name: "robert", Number: 5000}},
 		kindAssignPosix:          &AssignPosix{},

@@ -199,6 +199,7 @@ var generators = map[Kind]func(*rapid.T, *hints) Command{
 	kindConfirmSignIn:        genConfirmSignIn,
 	kindInheritAccounts:      genInheritAccounts,
 	kindChangeProviderTokens: genChangeProviderTokens,
+	kindNoteKeyWarnings:      genNoteKeyWarnings,
 	kindAddSSHKey:            genAddSSHKey,
 	kindRemoveSSHKey:         genRemoveSSHKey,
 	kindPutSSHAuthority:      genPutSSHAuthority,

@@ -172,6 +172,7 @@ const (
 	kindFollowProvider  Kind = 1610
 	kindConfirmSignIn   Kind = 1611
 	kindInheritAccounts Kind = 1612
+	kindNoteKeyWarnings Kind = 1613
 
 	kindChangeProviderTokens Kind = 1625
 

@@ -18,6 +18,8 @@ type FollowProvider struct {
 	// AskedAfter is a log index that was applied before the provider was asked.
 	AskedAfter uint64           `cbor:"2,keyasint"`
 	Answers    []ProviderAnswer `cbor:"3,keyasint"`
+	// ListsGroups says that an answer had the claim for groups; see iam.Provider.RefreshListsGroups.
+	ListsGroups bool `cbor:"4,keyasint,omitempty" since:"12"`
 }
 
 // MaxProviderAnswers bounds one FollowProvider.
@@ -62,6 +64,11 @@ func (c *FollowProvider) Validate() error {
 }
 
 func (c *FollowProvider) apply(tx *store.Tx, m Meta) (any, error) {
+	if p, exists := tx.Provider(c.Provider); exists && c.ListsGroups && p.Version <= c.AskedAfter {
+		p.RefreshListsGroups = true
+		tx.PutProvider(p)
+	}
+
 	begun := tx.Changed()
 	for handled, answer := range c.Answers {
 		if tx.Changed()-begun >= maxSignOutWork {

@@ -61,6 +61,7 @@ func (c *PutProvider) apply(tx *store.Tx, m Meta) (any, error) {
 	p.CreatedAt, p.Version, p.SignOut = m.At, m.Index, nil
 	p.Faults, p.Outages = old.Faults, old.Outages
 	p.HasInherited = !m.Version.Predates(iam.ProvidersOwnAccounts) && p.MayOwnAccounts() && (old.HasInherited || !exists)
+	p.RefreshListsGroups = old.RefreshListsGroups && p.GroupsClaim == old.GroupsClaim && p.ClientID == old.ClientID
 	p.Brake = old.Brake
 	p.Brake.Confirmed = false // other people may be missing with the new settings
 	if exists {

@@ -228,6 +228,7 @@ var registry = map[Kind]registration{
 	kindSettleUndoneChanges: command[SettleUndoneChanges](),
 
 	kindChangeProviderTokens: command[ChangeProviderTokens](),
+	kindNoteKeyWarnings:      command[NoteKeyWarnings]().since(12),
 
 	kindEraseResults: command[EraseResults](),
 

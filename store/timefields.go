@@ -28,7 +28,7 @@ var timeFields = map[string]timeKind{
 	"Suspension.Since": byClock,
 
 	"Ownership.ConfirmedAt": byClock, "Ownership.InheritedAt": byClock, "Ownership.LinkAllowedAt": byClock,
-	"Ownership.LinkWorkedAt": byClock, "Outage.Since": byClock, "Outage.Until": byClock,
+	"Ownership.LinkWorkedAt": byClock, "Ownership.WarnedAt": byClock, "Outage.Since": byClock, "Outage.Until": byClock,
 
 	"Invitation.Until": chosen, "Invitation.CreatedAt": byClock, "Invitation.ExpiresAt": byClock,
 	"AccessRequest.CreatedAt": byClock, "AccessRequest.ExpiresAt": byClock,

@@ -338,6 +338,6 @@ func describeTest(report *federation.Report) api.ProviderTest {
 		steps = append(steps, api.ProviderTestStep{Step: step.Name, Works: step.Err == nil, Result: step.Result})
 	}
 
-	out.Steps = &steps
+	out.Steps, out.OffersRecheck = &steps, report.OffersRecheck
 	return out
 }

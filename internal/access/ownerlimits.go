@@ -45,6 +45,24 @@ func LapsesSoonAtSites(r *store.Reader, u iam.User, now iam.Time) (at iam.Time, 
 	return at, at > now && at <= now.Add(LapseWarning) && HasAccess(r, u, now)
 }
 
+// KeyWarningTime is how long before the provider's LimitOfKeys people are told. It is less than a week for a short
+// limit, or they would be told right after each sign-in.
+func KeyWarningTime(p iam.Provider) time.Duration {
+	return min(7*24*time.Hour, time.Duration(p.Limits.InForce().Keys)*time.Second/2)
+}
+
+// IsKeyWarningDue tells whether a person's LimitOfKeys is within the KeyWarningTime, and they have not been told.
+func IsKeyWarningDue(r *store.Reader, u iam.User, now iam.Time) bool {
+	end := LapsesAt(r, u, LimitOfKeys)
+	if end == iam.NoLapse || end <= now {
+		return false
+	}
+
+	p, _ := r.Provider(u.Ownership.Provider)
+	from := end.Add(-KeyWarningTime(p))
+	return from <= now && u.Ownership.WarnedAt < from
+}
+
 // LapsesAt is the function LapsesAt with the limit for this entry. A session from before an upgrade gave the account
 // its owner has the limit of keys, because nobody had a refresh token then.
 func (e Entry) LapsesAt(r *store.Reader) iam.Time {

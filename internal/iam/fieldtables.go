@@ -94,6 +94,7 @@ var ProviderFields = Fields[Provider]{
 	{Go: "Faults"},
 	{Go: "Outages"},
 	{Go: "HasInherited"},
+	{Go: "RefreshListsGroups"},
 }
 
 // changesWhoVouches tells whether somebody else could answer for the people who are linked to a SAML provider.

@@ -3,6 +3,7 @@ package iam
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -29,6 +30,8 @@ type Ownership struct {
 	// StoppedWithOwner says that the person was in good standing, and has the DoubtOfProvider only because their owner
 	// was disabled or deleted.
 	StoppedWithOwner bool `cbor:"333,keyasint,omitempty"`
+	// WarnedAt is when the person was last told that their keys will reach the provider's limit.
+	WarnedAt Time `cbor:"1460,keyasint,omitempty" since:"12"`
 }
 
 // OwnedByProvider tells whether an OpenID or SAML provider owns the account, even if that provider was deleted.
@@ -107,14 +110,17 @@ func (p Provider) MayOwnAccounts() bool {
 	return !p.ID.IsZero() && p.Kind != ProviderLDAP && !p.OpenToAnybody()
 }
 
+// MayRecheck tells whether refresh tokens could tell Keystone which of the provider's people have left.
+func (p Provider) MayRecheck() bool {
+	kinds := []ProviderKind{ProviderOIDC, ProviderGitLab, ProviderMicrosoft, ProviderGoogle}
+	return p.MayOwnAccounts() && slices.Contains(kinds, p.Kind)
+}
+
 // Rechecks tells whether Keystone asks the provider for refresh tokens, to learn of people who have left.
 func (p Provider) Rechecks() bool {
-	byDefault := p.Kind == ProviderMicrosoft || p.Kind == ProviderGoogle
-	if !p.MayOwnAccounts() || (!byDefault && p.Kind != ProviderOIDC && p.Kind != ProviderGitLab) {
-		return false
+	isOn := p.Kind == ProviderMicrosoft || p.Kind == ProviderGoogle
+	if p.Recheck != nil {
+		isOn = *p.Recheck
 	}
-	if p.Recheck == nil {
-		return byDefault
-	}
-	return *p.Recheck
+	return isOn && p.MayRecheck()
 }

@@ -49,6 +49,9 @@ type Provider struct {
 	// HasInherited says that the provider has become the owner of the accounts that it created while it could own none.
 	// Only the state machine writes it.
 	HasInherited bool `cbor:"275,keyasint,omitempty"`
+	// RefreshListsGroups says that the answer to a refresh token has had the claim for groups. From then on, an answer
+	// without it means that the person has none. Only the state machine writes it.
+	RefreshListsGroups bool `cbor:"1460,keyasint,omitempty" since:"12"`
 
 	CreatedAt Time   `cbor:"15,keyasint"`
 	Version   uint64 `cbor:"16,keyasint"` // log index of the last change

@@ -8,11 +8,14 @@ import (
 )
 
 // A node stops within two seconds, even if a client or another server hangs. Only the last batch of a continuous backup
-// can take two more.
+// can take two more, and a provider that is slow to replace refresh tokens up to TokenGrace.
 const (
 	requestGrace = time.Second            // for the requests under way
 	stepGrace    = 400 * time.Millisecond // for background work, all of which ends at the same time
 )
+
+// TokenGrace is how long a stopping node waits for a provider's new refresh tokens, during Config.Drain.
+const TokenGrace = 7 * time.Second
 
 // awaitStep waits for background work that was told to end, and may be stuck on a server or a network drive.
 func awaitStep(done <-chan struct{}) {
@@ -79,12 +82,14 @@ func (n *Node) Close(ctx context.Context) error {
 // writes through this node, or through a node that forwards to it, would wait for an election.
 func (n *Node) leave(ctx context.Context) {
 	n.server.Leave()
+	drained := time.After(n.config.Drain)
+	n.awaitRefreshTokens(ctx)
 	n.cluster.StepDown(ctx)
 
 	// A damaged node can't answer requests meanwhile, and waiting would delay its repair.
 	if n.config.Drain > 0 && n.damage.Load() == nil {
 		select {
-		case <-time.After(n.config.Drain):
+		case <-drained:
 		case <-ctx.Done():
 		}
 	}

@@ -241,7 +241,9 @@ type Node struct {
 	damage   atomic.Pointer[error]
 	scrubbed atomic.Int64 // when all data was last verified, in seconds since 1970
 	endWatch func()       // ends watchData
-	signed   signedTokens
+
+	endOwnerWatch func() // ends watchOwners
+	signed        signedTokens
 }
 
 // Start starts a node. It returns once the node listens, which is before the node is part of its cluster. An error is

@@ -42,6 +42,15 @@ type APIKey struct {
 	Scopes                []string
 	Expires, Used         time.Time // Used is zero if the key was never used
 	Suspended             bool
+	Provider              string // the title of the identity provider whose limit Expires is, or ""
+}
+
+// withExtension adds to a key's end how to move it, if it is the limit of that provider.
+func (t *texts) withExtension(end, provider string) string {
+	if provider == "" {
+		return end
+	}
+	return end + " · " + fill(t.KeyStates.Extend, "provider", provider)
 }
 
 func (k APIKey) detail(t *texts, now time.Time) string {
@@ -52,7 +61,7 @@ func (k APIKey) detail(t *texts, now time.Time) string {
 	if !k.Used.IsZero() {
 		used = fill(t.APIKeys.Used, "time", t.ago(now, k.Used))
 	}
-	return fill(t.APIKeys.Expires, "date", t.date(k.Expires)) + " · " + used
+	return t.withExtension(fill(t.APIKeys.Expires, "date", t.date(k.Expires)), k.Provider) + " · " + used
 }
 
 func (k APIKey) reach() string {

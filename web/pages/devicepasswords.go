@@ -42,6 +42,7 @@ type DevicePassword struct {
 	ID, Name, Application string
 	Until, Used           time.Time // Used is zero if the password was never used
 	Suspended             bool
+	Provider              string // as in APIKey
 }
 
 type devicePasswordTexts struct {
@@ -94,7 +95,7 @@ func (k DevicePassword) detail(t *texts, now time.Time) string {
 	if !k.Used.IsZero() {
 		used = fill(t.APIKeys.Used, "time", t.ago(now, k.Used))
 	}
-	return fill(t.DevicePasswords.Until, "time", until) + " · " + used
+	return t.withExtension(fill(t.DevicePasswords.Until, "time", until), k.Provider) + " · " + used
 }
 
 // refusal says why the event's application refused the sign-in, or "" if it didn't.

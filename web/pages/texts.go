@@ -213,7 +213,7 @@ type texts struct {
 	}
 	OwnSites  ownSiteTexts
 	KeyStates struct {
-		Suspended, WasResumed, PasswordRemoved string
+		Suspended, WasResumed, PasswordRemoved, Extend string
 	}
 	Overview struct {
 		NoFactor, AddFactor, FactorFrom, SetUpFactor, SignInFactorFrom, ForgotWithoutMail, Passphrase, Join string

@@ -26,6 +26,7 @@ type endpoints struct {
 	keys        string         // the URL of the signing keys; "" for GitHub
 	provider    *oidc.Provider // nil for GitHub
 	groupsScope bool           // the provider has a scope named groups
+	offline     bool           // it has the scope offline_access
 	read        iam.Time
 	until       iam.Time // when the provider is asked again
 }
@@ -135,6 +136,7 @@ func (s *Service) discover(ctx context.Context, p iam.Provider) (*endpoints, err
 		read:        s.Now(),
 		until:       s.Now().Add(keep),
 		groupsScope: slices.Contains(m.Scopes, iam.ScopeGroups),
+		offline:     slices.Contains(m.Scopes, oidc.ScopeOfflineAccess),
 		oauth:       oauth2.Endpoint{AuthURL: m.Authorization, TokenURL: m.Token, AuthStyle: style},
 		provider:    config.NewProvider(oidc.ClientContext(ctx, s.documentClient())),
 	}, nil

@@ -42,6 +42,15 @@ func groupsNamed(keys []string) (groups []Group, err error) {
 	return groups, nil
 }
 
+// groups is groupsNamed, unless the ID token with these claims says that the groups did not fit into it.
+func (c claims) groups(p iam.Provider, keys []string) ([]Group, error) {
+	isUsualClaim := cmp.Or(p.GroupsClaim, iam.ScopeGroups) == iam.ScopeGroups
+	if keys == nil && isUsualClaim && c.Elsewhere.Groups != nil {
+		return nil, errGroupsLink
+	}
+	return groupsNamed(keys)
+}
+
 // claimedGroups reads the provider's claim for groups. A name with dots may refer to nested objects, such as
 // realm_access.roles. listed is false if the claim is missing.
 func claimedGroups(p iam.Provider, claims map[string]json.RawMessage) (keys texts, listed bool) {

@@ -146,18 +146,12 @@ func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider,
 		return Identity{}, explainToken(err)
 	}
 
-	var c claims
-	if err := id.Claims(&c); err != nil {
-		return Identity{}, errors.New("the ID token has claims of the wrong type")
-	}
-
+	c, all, err := claimsOf(p, id)
 	switch {
-	case shared && id.Issuer != iam.MicrosoftIssuer(c.Tenant):
-		return Identity{}, errors.New("the ID token's tenant does not match its issuer")
+	case err != nil:
+		return Identity{}, err
 	case id.Nonce != t.Nonce:
 		return Identity{}, errors.New("the ID token belongs to another login: its nonce does not match")
-	case c.AuthorizedFor != "" && c.AuthorizedFor != p.ClientID, len(id.Audience) > 1 && c.AuthorizedFor == "":
-		return Identity{}, errors.New("the ID token was issued to another client")
 	case id.Subject == "" || len(id.Subject) > iam.MaxSubject:
 		return Identity{}, errors.New("the ID token has no subject (sub)")
 	}
@@ -169,8 +163,6 @@ func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider,
 		return Identity{}, err
 	}
 
-	var all map[string]json.RawMessage
-	_ = id.Claims(&all) // they were read as an object above
 	groups, err := s.completeClaims(ctx, e, p, token, id.Subject, &c, all)
 	if err != nil {
 		return Identity{}, err
@@ -178,14 +170,31 @@ func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider,
 
 	i := c.identity(p, id.Subject, appleUser)
 	i.GuestFrom, i.Guest = c.tenancy(id.Issuer).judge(p)
-	switch {
-	case !p.SyncGroups:
-	case groups == nil && c.Elsewhere.Groups != nil && cmp.Or(p.GroupsClaim, iam.ScopeGroups) == iam.ScopeGroups:
-		err = errGroupsLink
-	default:
-		i.Groups, err = groupsNamed(groups)
+	if p.SyncGroups {
+		i.Groups, err = c.groups(p, groups)
 	}
 	return i, err
+}
+
+// claimsOf returns the claims of a verified ID token, after the checks that the library leaves out.
+func claimsOf(p iam.Provider, id *oidc.IDToken) (c claims, all map[string]json.RawMessage, _ error) {
+	if id.Claims(&c) != nil || id.Claims(&all) != nil {
+		return c, nil, errors.New("the ID token has claims of the wrong type")
+	}
+
+	_, shared := iam.MicrosoftTenant(p.Issuer)
+	switch {
+	case shared && id.Issuer != iam.MicrosoftIssuer(c.Tenant):
+		return c, nil, errors.New("the ID token's tenant does not match its issuer")
+	case c.AuthorizedFor != "" && c.AuthorizedFor != p.ClientID, len(id.Audience) > 1 && c.AuthorizedFor == "":
+		return c, nil, errors.New("the ID token was issued to another client")
+	}
+	return c, all, nil
+}
+
+// completesClaims tells whether the provider's userinfo endpoint may have claims that its ID tokens lack.
+func (e *endpoints) completesClaims(p iam.Provider) bool {
+	return e.userinfo != "" && (p.Kind == iam.ProviderOIDC || p.Kind == iam.ProviderGitLab)
 }
 
 // completeClaims asks the userinfo endpoint for what providers may keep out of the ID token (OpenID Connect Core §5.4), and returns the
@@ -195,8 +204,7 @@ func (s *Service) completeClaims(ctx context.Context, e *endpoints, p iam.Provid
 	needed := c.Email == "" || p.SyncGroups && !listed
 	unsaid := c.EmailVerified == nil // as at Okta
 	worthAsking := needed || (unsaid && !p.TrustEmail)
-	canAsk := e.userinfo != "" && (p.Kind == iam.ProviderOIDC || p.Kind == iam.ProviderGitLab)
-	if !worthAsking || !canAsk {
+	if !worthAsking || !e.completesClaims(p) {
 		return groups, nil
 	}
 

@@ -3,6 +3,7 @@ package federation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -49,17 +50,31 @@ func askForRefreshToken(p iam.Provider, t Trip, config *oauth2.Config, parameter
 		parameters["access_type"] = "offline"
 	}
 
-	// OpenID Connect Core §11 requires this prompt. Entra does not, and would ask for consent at each sign-in.
-	if t.Consent || (hasOfflineScope(p) && !isEntra(p)) {
+	if t.Consent {
 		parameters["prompt"] = strings.TrimSpace(parameters["prompt"] + " consent")
 	}
 }
 
-// NeedsConsent tells whether only a second trip, with Trip.Consent, would bring a refresh token. Google sends one only
-// after a consent screen, which it shows by itself just once.
+// NeedsConsent tells whether only a second trip, with Trip.Consent, could bring a refresh token. OpenID Connect Core
+// §11 lets a provider demand a consent screen for one, and Google does too. Entra and GitLab never do.
 func (t Trip) NeedsConsent(p iam.Provider, i Identity) bool {
-	return p.Kind == iam.ProviderGoogle && t.Offline && !t.Consent && i.SealedToken == nil
+	mayDemand := p.Kind == iam.ProviderGoogle || (hasOfflineScope(p) && !isEntra(p))
+	return mayDemand && t.Offline && !t.Consent && i.SealedToken == nil
 }
+
+// ErrOfflineRefused is the error for a sign-in that may succeed without Trip.Offline.
+var ErrOfflineRefused = errors.New("the provider refuses the scope offline_access")
+
+// isScopeRefusal tells whether a provider's error code may stand for ErrOfflineRefused. Keycloak's token endpoint says
+// not_allowed about a person who lacks the role offline_access.
+func (t Trip) isScopeRefusal(p iam.Provider, code string) bool {
+	refusals := []string{"invalid_scope", "not_allowed", "unauthorized_client", "invalid_request", "consent_required"}
+	return t.Offline && hasOfflineScope(p) && slices.Contains(refusals, code)
+}
+
+// AsksItsDirectory tells whether a provider is known to look a person up before it refreshes their token. Others,
+// such as a Keycloak in front of another provider, may refresh a leaver's token for ever.
+func AsksItsDirectory(p iam.Provider) bool { return p.Kind == iam.ProviderGoogle || isEntra(p) }
 
 // sealFirstToken returns the refresh token of a sign-in in sealed form, or nil. It ignores a token without offline
 // access, because that may end with the person's session at the provider.

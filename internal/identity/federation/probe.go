@@ -15,7 +15,7 @@ import (
 // Probe is less strict than Test. The error explains the fault.
 func (s *Service) Probe(ctx context.Context, p iam.Provider, callback string) (iam.DirectoryFaults, error) {
 	if p.Kind != iam.ProviderSAML {
-		if fault, err := s.probeTokenEndpoint(ctx, p, callback); err != nil {
+		if fault, err := s.ProbeTokenEndpoint(ctx, p, callback); err != nil {
 			return fault, err
 		}
 	}
@@ -31,13 +31,8 @@ func (s *Service) Probe(ctx context.Context, p iam.Provider, callback string) (i
 	return 0, nil
 }
 
-// ReachesTokenEndpoint is the part of Probe that matters for refresh tokens.
-func (s *Service) ReachesTokenEndpoint(ctx context.Context, p iam.Provider, callback string) bool {
-	fault, _ := s.probeTokenEndpoint(ctx, p, callback)
-	return fault != iam.DirectoryUnreachable
-}
-
-func (s *Service) probeTokenEndpoint(
+// ProbeTokenEndpoint is the part of Probe that matters for refresh tokens.
+func (s *Service) ProbeTokenEndpoint(
 	ctx context.Context, p iam.Provider, callback string,
 ) (iam.DirectoryFaults, error) {
 	e, err := s.endpoints(ctx, p)
@@ -58,6 +53,8 @@ func (s *Service) probeTokenEndpoint(
 		return iam.DirectoryUnreachable, explainExchange(err)
 	case rejectsClient(refusal):
 		return iam.ProviderRefusesSecret, explainExchange(err)
+	case refusal.ErrorCode == "unauthorized": // the code is nobody's, so this can't be about a person
+		return iam.ProviderRefusesSecret, errors.New("the provider does not accept the client ID or the client secret")
 	}
 	return 0, nil
 }

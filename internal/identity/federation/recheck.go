@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
@@ -22,17 +22,26 @@ import (
 // Recheck is what has become of one refresh token.
 type Recheck struct {
 	Verdict fsm.Verdict // 0 if the answer says nothing about the person
-	Problem error       // why there is no verdict, in one sentence for the operator
+	Problem error       // why there is no verdict or no groups, in one sentence for the operator
 
 	// Successor is the sealed token that replaces the old one, or nil. It counts even without a verdict.
 	Successor []byte
 	// Useless says that the token can't confirm this person any more.
 	Useless bool
+	// MayBeSpent says that no answer came, although the provider may have replaced the token.
+	MayBeSpent bool
 	// RefusesSecret says that the provider does not accept Keystone's client ID or secret.
 	RefusesSecret bool
+	// MayMeanSecret says that the provider could have given the same refusal for a wrong client secret.
+	MayMeanSecret bool
 
+	Guest bool // as in Identity
+
+	// Groups count only with ListsGroups. OmitsGroups says that neither the ID token nor userinfo has the claim.
+	// Both are false if the groups could not be read.
 	Groups      []Group
 	ListsGroups bool
+	OmitsGroups bool
 }
 
 // entraTokenAge is how long a token from Entra stays in use. Entra sends a large new one each time, but the old one
@@ -40,7 +49,8 @@ type Recheck struct {
 const entraTokenAge = 24 * time.Hour
 
 // Recheck redeems a refresh token, to learn whether the provider still admits the person with that subject. The
-// provider may end all of the person's tokens if one is redeemed twice.
+// provider may end all of the person's tokens if one is redeemed twice. So once the token is sent, Recheck waits for its
+// successor even if ctx ends.
 func (s *Service) Recheck(ctx context.Context, p iam.Provider, subject string, token iam.ProviderToken) Recheck {
 	key, err := s.Keys.Key(ctx, iam.DataKeyProviders)
 	if err != nil {
@@ -54,11 +64,12 @@ func (s *Service) Recheck(ctx context.Context, p iam.Provider, subject string, t
 	}
 
 	e, err := s.endpoints(ctx, p)
-	if err != nil {
+	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return Recheck{Problem: err}
 	}
 
-	answer, err := s.redeem(ctx, e, p, old)
+	lasting := context.WithoutCancel(ctx)
+	answer, err := s.redeem(lasting, e, p, old)
 	if err != nil {
 		return readRefusal(p, err)
 	}
@@ -69,7 +80,7 @@ func (s *Service) Recheck(ctx context.Context, p iam.Provider, subject string, t
 		return result
 	}
 
-	result.Successor, err = s.sealGrant(ctx, p, subject, grant{Token: answer.RefreshToken, Scope: old.Scope})
+	result.Successor, err = s.sealGrant(lasting, p, subject, grant{Token: answer.RefreshToken, Scope: old.Scope})
 	if err != nil {
 		return Recheck{Problem: err}
 	}
@@ -96,55 +107,17 @@ func (s *Service) redeem(ctx context.Context, e *endpoints, p iam.Provider, g gr
 	return request.Token(s.withHTTPClient(ctx))
 }
 
-// readRefreshed reads the ID token, which is optional and has no nonce (OpenID Connect Core §12.2).
-func (s *Service) readRefreshed(
-	ctx context.Context, e *endpoints, p iam.Provider, subject string, answer *oauth2.Token,
-) Recheck {
-	raw, _ := answer.Extra("id_token").(string)
-	if raw == "" {
-		return Recheck{Verdict: fsm.Confirmed}
-	}
-
-	// The subject at a shared endpoint of Microsoft includes the tenant. The provider has only just sent the token.
-	_, shared := iam.MicrosoftTenant(p.Issuer)
-	checks := &oidc.Config{ClientID: p.ClientID, SkipIssuerCheck: shared, SkipExpiryCheck: true}
-	id, err := e.provider.Verifier(checks).Verify(ctx, raw)
-	if err != nil {
-		return Recheck{Problem: explainToken(err)}
-	}
-
-	var c claims
-	var all map[string]json.RawMessage
-	if id.Claims(&c) != nil || id.Claims(&all) != nil {
-		return Recheck{Problem: errors.New("the ID token has claims of the wrong type")}
-	}
-	if c.identity(p, id.Subject, "").Subject != subject {
-		return Recheck{Problem: errors.New("a refresh token has returned the ID token of another person")}
-	}
-
-	keys, listed := claimedGroups(p, all)
-	groups, err := groupsNamed(keys)
-	return Recheck{Verdict: fsm.Confirmed, Groups: groups, ListsGroups: listed && err == nil}
-}
-
-// The error codes (AADSTS) by which Entra ID says why it refuses a token.
-var (
-	// entraDepartures are for a person who is deleted, disabled or not assigned to the application.
-	entraDepartures = []int{50034, 500341, 50057, 50105}
-	// entraInterruptions are for a person who must sign in again.
-	entraInterruptions = []int{
-		50072, 50074, 50076, 50078, 50079, 50158, // a second factor
-		50097, 53000, 53001, 53003, 70043, // Conditional Access
-		50055, 50132, 50133, 50173, // an expired or new password
-		70008, 700082, // an expired token
-	}
-)
+// entraDepartures are the error codes (AADSTS) of Entra ID for a person who is deleted, disabled or not assigned to the
+// application. It has many others for people who only have to sign in again, as after their laptop was deleted.
+var entraDepartures = []int{50034, 500341, 50057, 50105}
 
 // readRefusal interprets the failure of a token request.
 func readRefusal(p iam.Provider, err error) Recheck {
 	refusal, answered := errors.AsType[*oauth2.RetrieveError](err)
 	if !answered || isDown(refusal.Response.StatusCode) {
-		return Recheck{Problem: explainExchange(err)}
+		fromProxy := []int{http.StatusBadGateway, http.StatusGatewayTimeout}
+		isLost := !answered || slices.Contains(fromProxy, refusal.Response.StatusCode)
+		return Recheck{Problem: explainExchange(err), MayBeSpent: isLost}
 	}
 
 	var details struct {
@@ -153,19 +126,21 @@ func readRefusal(p iam.Provider, err error) Recheck {
 	}
 	_ = json.Unmarshal(refusal.Body, &details) // other providers send none
 
-	entraSays := func(codes []int) bool {
-		return isEntra(p) && slices.ContainsFunc(details.Entra, func(code int) bool { return slices.Contains(codes, code) })
-	}
+	code := refusal.ErrorCode
+	isDeparture := func(number int) bool { return slices.Contains(entraDepartures, number) }
+	wantsSignIn := slices.Contains([]string{"interaction_required", "login_required", "consent_required"}, code)
 
-	switch code := refusal.ErrorCode; {
+	switch {
 	case code == "invalid_client":
 		return Recheck{Problem: explainExchange(err), RefusesSecret: true}
-	case entraSays(entraDepartures):
+	case isEntra(p) && slices.ContainsFunc(details.Entra, isDeparture):
 		return Recheck{Verdict: fsm.Refused}
-	case entraSays(entraInterruptions), code == "interaction_required", details.Google == "invalid_rapt":
+	case wantsSignIn, isEntra(p) && code == "invalid_grant", details.Google == "invalid_rapt":
 		return Recheck{Verdict: fsm.SessionsRefused}
-	case code == "invalid_grant", code == "unauthorized": // Auth0 uses the second one for a blocked person
+	case code == "invalid_grant":
 		return Recheck{Verdict: fsm.Refused}
+	case code == "unauthorized" && !isEntra(p): // Auth0 says this of a blocked person
+		return Recheck{Verdict: fsm.Refused, MayMeanSecret: true}
 	}
 	return Recheck{Problem: explainExchange(err)}
 }

@@ -42,7 +42,7 @@ func (u *upstream) signInOffline(t *testing.T, p iam.Provider, subject, fields s
 
 	trip := u.NewTrip(false, federation.PrivateComputer)
 	trip.Offline = true
-	i, err := u.identifyAfter(t, p, trip, jwt.MapClaims{"sub": subject})
+	i, err := u.identifyAfter(t, p, trip, jwt.MapClaims{"sub": subject, "hd": "example.org"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,8 +58,8 @@ func TestRequestForARefreshToken(t *testing.T) {
 		want string // whether the scope is there, access_type, and prompt
 	}{
 		{iam.ProviderOIDC, federation.Trip{}, "false||"},
-		{iam.ProviderOIDC, offline, "true||consent"},
-		{iam.ProviderOIDC, federation.Trip{Offline: true, Fresh: true}, "true||login consent"},
+		{iam.ProviderOIDC, offline, "true||"},
+		{iam.ProviderOIDC, federation.Trip{Offline: true, Fresh: true, Consent: true}, "true||login consent"},
 		{iam.ProviderMicrosoft, offline, "true||"},
 		{iam.ProviderGitLab, offline, "false||"},
 		{iam.ProviderGoogle, offline, "false|offline|"},
@@ -125,6 +125,11 @@ func TestVerdictsOfRefusals(t *testing.T) {
 		{iam.ProviderMicrosoft, 400, `{"error": "invalid_grant", "error_codes": [50076]}`, fsm.SessionsRefused},
 		{iam.ProviderMicrosoft, 400, `{"error": "invalid_grant", "error_codes": [50173]}`, fsm.SessionsRefused},
 		{iam.ProviderMicrosoft, 400, `{"error": "invalid_grant", "error_codes": [70043]}`, fsm.SessionsRefused},
+		{iam.ProviderMicrosoft, 400, `{"error": "invalid_grant", "error_codes": [700003]}`, fsm.SessionsRefused},
+		{iam.ProviderMicrosoft, 400, `{"error": "invalid_grant", "error_codes": [135011]}`, fsm.SessionsRefused},
+		{iam.ProviderMicrosoft, 400, `{"error": "invalid_grant", "error_codes": [65001]}`, fsm.SessionsRefused},
+		{iam.ProviderMicrosoft, 400, `{"error": "invalid_grant"}`, fsm.SessionsRefused},
+		{iam.ProviderMicrosoft, 400, `{"error": "invalid_grant", "error_codes": [65001, 50034]}`, fsm.Refused},
 		{iam.ProviderMicrosoft, 401, `{"error": "invalid_client", "error_codes": [7000222]}`, 0},
 		{iam.ProviderGoogle, 400, `{"error": "invalid_grant"}`, fsm.Refused},
 		{iam.ProviderGoogle, 400, `{"error": "invalid_grant", "error_subtype": "invalid_rapt"}`, fsm.SessionsRefused},
@@ -155,6 +160,7 @@ func TestRefreshedTokens(t *testing.T) {
 	}
 
 	p := u.provider(iam.ProviderOIDC)
+	p.SyncGroups, u.about = true, "42"
 	same := jwt.MapClaims{"iss": u.URL, "aud": "keystone", "sub": "42"}
 	if got := recheck(p, same); got.Verdict != fsm.Confirmed || got.Successor == nil || got.ListsGroups {
 		t.Errorf("without nonce and groups: %+v", got)
@@ -171,6 +177,7 @@ func TestRefreshedTokens(t *testing.T) {
 	for _, foreign := range []jwt.MapClaims{
 		{"iss": u.URL, "aud": "keystone", "sub": "43"},
 		{"iss": u.URL + "/other", "aud": "keystone", "sub": "42"},
+		{"iss": u.URL, "aud": "keystone", "sub": "42", "azp": "another"},
 	} {
 		if got := recheck(p, foreign); got.Verdict != 0 || got.Problem == nil {
 			t.Errorf("an ID token with %v: %+v", foreign, got)
@@ -194,6 +201,8 @@ func TestProbe(t *testing.T) {
 		"works":               {works, page, 0},
 		"turns programs away": {answerWith(403, "<html>"), answerWith(403, ""), 0},
 		"expired secret":      {answerWith(401, `{"error": "invalid_client"}`), page, iam.ProviderRefusesSecret},
+		"401 for any code":    {answerWith(401, `{"error": "invalid_grant"}`), page, 0},
+		"403 unauthorized":    {answerWith(403, `{"error": "unauthorized"}`), page, iam.ProviderRefusesSecret},
 		"no token endpoint":   {answerWith(502, ""), page, iam.DirectoryUnreachable},
 		"no sign-in page":     {works, answerWith(503, ""), iam.DirectoryUnreachable},
 	} {

@@ -2,7 +2,9 @@ package federation_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"strings"
 	"sync"
@@ -35,9 +37,14 @@ type employer struct {
 	uses     map[string]int // by subject; a token is its subject and this number
 	disabled map[string]bool
 	outage   http.Handler // answers in place of the token endpoint
+
+	// idToken and userinfo are claims beside the usual ones, by subject. Userinfo refuses anybody who is not listed.
+	idToken, userinfo map[string]jwt.MapClaims
+	sendsNoIDToken    bool
+	loses             string // the subject whose answers never arrive
 }
 
-func newEmployer(t *testing.T) *employer {
+func newEmployer(t *testing.T, change ...func(*iam.Provider)) *employer {
 	c := &employer{t: t, up: newUpstream(t), uses: map[string]int{}, disabled: map[string]bool{}}
 	c.state, c.people = testlogin.New(t)
 	c.people.Federation = c.up.Service
@@ -52,6 +59,11 @@ func newEmployer(t *testing.T) *employer {
 
 	c.p = c.up.provider(iam.ProviderOIDC)
 	c.p.Title, c.p.Recheck = "Acme", new(true)
+	for _, edit := range change {
+		edit(&c.p)
+	}
+
+	c.idToken, c.userinfo = map[string]jwt.MapClaims{}, map[string]jwt.MapClaims{}
 	c.state.Must(t, &fsm.PutProvider{Provider: c.p})
 	return c
 }
@@ -60,6 +72,7 @@ func newEmployer(t *testing.T) *employer {
 func (c *employer) lead(every time.Duration) {
 	signInPage := func(http.ResponseWriter, *http.Request) { c.probes.Add(1) }
 	c.up.instead = map[string]http.Handler{"/token": c, "/authorize": http.HandlerFunc(signInPage)}
+	c.up.instead["/userinfo"] = http.HandlerFunc(c.serveUserinfo)
 
 	var leader sync.WaitGroup
 	leader.Go(func() { c.people.WatchOwners(c.t.Context(), every) })
@@ -74,13 +87,38 @@ func (c *employer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case c.outage != nil:
 		c.outage.ServeHTTP(w, r)
+	case c.loses != "" && c.loses == subject:
+		panic(http.ErrAbortHandler)
 	case c.disabled[subject] || number != fmt.Sprint(c.uses[subject]):
 		answerWith(http.StatusBadRequest, `{"error": "invalid_grant"}`)(w, r)
 	default:
 		c.uses[subject]++
+		tokens := fmt.Sprintf(`"access_token": %q, "refresh_token": "%[1]s %d"`, subject, c.uses[subject])
+		if c.sendsNoIDToken {
+			answerWith(http.StatusOK, "{"+tokens+"}")(w, r)
+			return
+		}
+
 		claims := jwt.MapClaims{"iss": c.up.URL, "aud": "keystone", "sub": subject}
-		c.up.issue(w, claims, fmt.Sprintf(`"refresh_token": "%s %d"`, subject, c.uses[subject]))
+		maps.Copy(claims, c.idToken[subject])
+		c.up.issue(w, claims, tokens)
 	}
+}
+
+func (c *employer) serveUserinfo(w http.ResponseWriter, r *http.Request) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	subject := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+	more, isListed := c.userinfo[subject]
+	if !isListed {
+		w.WriteHeader(http.StatusUnauthorized)
+		return
+	}
+
+	claims := jwt.MapClaims{"sub": subject}
+	maps.Copy(claims, more)
+	_ = json.NewEncoder(w).Encode(claims)
 }
 
 func (c *employer) locked(do func()) {
@@ -200,6 +238,7 @@ func TestOutageSuspendsNobody(t *testing.T) {
 		"lost answers":        {losesAnswers, iam.DirectoryUnreachable},
 		"rate limit":          {answerWith(429, ""), iam.DirectoryUnreachable},
 		"expired secret":      {answerWith(401, `{"error": "invalid_client"}`), iam.ProviderRefusesSecret},
+		"unauthorized":        {answerWith(401, `{"error": "unauthorized"}`), iam.ProviderRefusesSecret},
 		"secret checked last": {checksCodeFirst, iam.ProviderRefusesSecret},
 	} {
 		c.locked(func() { c.outage = outage.answer })

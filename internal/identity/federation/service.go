@@ -198,6 +198,9 @@ func (s *Service) Identify(ctx context.Context, p iam.Provider, t Trip, callback
 	if !e.matchesIssuer(a.Issuer) {
 		return Identity{}, errors.New("the response did not come from this provider: its iss does not match (RFC 9207)")
 	}
+	if t.isScopeRefusal(p, a.Error) {
+		return Identity{}, fmt.Errorf("%w: %s", ErrOfflineRefused, a.Error)
+	}
 	if a.Error != "" || a.Code == "" {
 		return Identity{}, errors.New("the provider refused the login: " + loggableCode(a.Error))
 	}
@@ -212,6 +215,10 @@ func (s *Service) Identify(ctx context.Context, p iam.Provider, t Trip, callback
 	token, err := config.Exchange(ctx, a.Code, oauth2.VerifierOption(t.Verifier))
 	s.noteExchange(p, err)
 
+	refusal, answered := errors.AsType[*oauth2.RetrieveError](err)
+	if answered && !rejectsClient(refusal) && t.isScopeRefusal(p, refusal.ErrorCode) {
+		return Identity{}, fmt.Errorf("%w: %s", ErrOfflineRefused, refusal.ErrorCode)
+	}
 	if err != nil {
 		return Identity{}, explainExchange(err)
 	}
@@ -253,10 +260,11 @@ func explainExchange(err error) error {
 }
 
 // rejectsClient reports whether the provider has refused Keystone's own credentials. GitHub has its own error code for
-// that.
+// that. Some providers answer 401 to an invalid code too.
 func rejectsClient(e *oauth2.RetrieveError) bool {
 	words := []string{"invalid_client", "unauthorized_client", "incorrect_client_credentials"}
-	return slices.Contains(words, e.ErrorCode) || e.Response.StatusCode == http.StatusUnauthorized
+	isUnauthorized := e.Response.StatusCode == http.StatusUnauthorized && e.ErrorCode != "invalid_grant"
+	return slices.Contains(words, e.ErrorCode) || isUnauthorized
 }
 
 // loggableCode returns a provider's error code if it is safe to log, and a placeholder otherwise.

@@ -26,6 +26,8 @@ type Step struct {
 type Report struct {
 	Steps  []Step
 	Person *Found // the directory's entry for the name that was asked for
+	// OffersRecheck says that the provider offers refresh tokens, and that Keystone could use them.
+	OffersRecheck bool
 }
 
 // Add notes a step, and tells whether it works.
@@ -86,6 +88,8 @@ func (s *Service) testEndpoints(ctx context.Context, r *Report, p iam.Provider, 
 		}
 
 		s.remember(p, e)
+		r.OffersRecheck = e.offline && p.MayRecheck()
+
 		var set struct {
 			Keys []struct{} `json:"keys"`
 		}

@@ -3,6 +3,7 @@ package login
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -103,7 +104,7 @@ func (w *ownerWatch) confirmAll(ctx context.Context) (result string) {
 	w.rechecks.hasFullHour = true
 	w.noteMassRefusal(ctx)
 
-	if w.provider.Faults.IsOutage() && found.answered > 0 { // the answers may have shown that the secret works again
+	if w.provider.Faults.IsOutage() && found.answered() > 0 { // the answers may have shown that the secret works again
 		health = w.round(ctx)
 	}
 
@@ -116,13 +117,20 @@ func (w *ownerWatch) confirmAll(ctx context.Context) (result string) {
 			"Their access ends with the provider's limits."
 	}
 
-	result = fmt.Sprintf("People whom the provider has confirmed: %d. Refused: %d.",
-		found.answered-found.refused, found.refused)
+	result = fmt.Sprintf("People whom the provider has confirmed: %d. Refused: %d.", found.confirmed, found.refused)
+	if found.needSignIn > 0 {
+		result += fmt.Sprintf(" Neither confirmed nor refused: %d. A sign-in there confirms them.", found.needSignIn)
+	}
 	if count := w.countWithoutToken(); count > 0 {
 		result += fmt.Sprintf(" Not checked, because Keystone has no refresh token for them: %d. "+
 			"Their access ends with the provider's limits.", count)
 	}
-	if problem := cmp.Or(found.problem, health.problem); problem != nil {
+
+	problem := cmp.Or(found.problem, health.problem)
+	if problem == nil && !found.isComplete {
+		problem = errors.New("the check was interrupted")
+	}
+	if problem != nil {
 		result += fmt.Sprintf(" Keystone could not check everybody, and tries again by itself: %v.", problem)
 	}
 	return result

@@ -54,6 +54,7 @@ type Service struct {
 	// AskLeaderToConfirm returns the results of ConfirmIfLeader on all nodes.
 	AskLeaderToConfirm func(ctx context.Context, provider iam.ID) []string
 	confirmations      atomic.Pointer[chan confirmationRequest] // to WatchOwners; nil while it does not run
+	redeeming          atomic.Int32                             // batches of refresh tokens; see IsRedeeming
 	// HasRADIUSClients tells whether people can be connected without a session. Nil: they can't.
 	HasRADIUSClients func() bool
 

@@ -82,6 +82,7 @@ type ownerWatch struct {
 	wasSilent   bool
 	silence     *silence // nil while the provider answers
 	rechecks    rechecks
+	warnings    keyWarnings
 }
 
 func (s *Service) newOwnerWatch(provider iam.ID, every, step time.Duration) *ownerWatch {
@@ -119,6 +120,7 @@ func (w *ownerWatch) run(ctx context.Context, phase float64) {
 			w.round(ctx)
 		}
 		w.recheckDue(ctx)
+		w.warnOfLapsingKeys(ctx)
 	}
 }
 

@@ -40,8 +40,13 @@ func (w *ownerWatch) recheckSlots(ctx context.Context, slots store.SlotRange, re
 		w.rechecks.problem = cmp.Or(all.problem, w.rechecks.problem)
 
 		// One token that always fails must not hold up the others, so only a round decides that there is an outage.
-		isUnanswered := problem != nil && found.answered == 0
-		if err != nil || (isUnanswered && w.findsOutage(ctx)) {
+		hasLostMore := w.rechecks.pace.follow(batch)
+		isUnanswered := problem != nil && found.answered() == 0
+		if err != nil || ctx.Err() != nil || (isUnanswered && w.findsOutage(ctx)) {
+			return all
+		}
+		if isUnanswered && hasLostMore {
+			w.restUntilNextRound()
 			return all
 		}
 
@@ -61,12 +66,15 @@ func (w *ownerWatch) recheckSlots(ctx context.Context, slots store.SlotRange, re
 
 // isStillSilent keeps tokens from a provider that hangs. It might spend them later, when nobody waits for the answer.
 func (w *ownerWatch) isStillSilent(ctx context.Context) bool {
-	if !w.wasSilent || w.Federation.ReachesTokenEndpoint(ctx, w.provider, w.Callback(w.provider)) {
+	if !w.wasSilent && !w.rechecks.pace.wasLate {
 		return false
 	}
 
-	w.rechecks.resumeAt = time.Now().Add(w.every)
-	return true
+	fault, _ := w.Federation.ProbeTokenEndpoint(ctx, w.provider, w.Callback(w.provider))
+	if fault == iam.DirectoryUnreachable {
+		w.restUntilNextRound()
+	}
+	return fault == iam.DirectoryUnreachable
 }
 
 // findsOutage runs a round. If the provider does not work, the tokens rest until the next one.
@@ -75,9 +83,11 @@ func (w *ownerWatch) findsOutage(ctx context.Context) bool {
 		return false
 	}
 
-	w.rechecks.resumeAt = time.Now().Add(w.every)
+	w.restUntilNextRound()
 	return true
 }
+
+func (w *ownerWatch) restUntilNextRound() { w.rechecks.resumeAt = time.Now().Add(w.every) }
 
 // tokenBatch is the tokens that are redeemed together, and whose successors share one log entry.
 type tokenBatch struct {
@@ -93,15 +103,20 @@ type tokenHolder struct {
 	subject     string
 	hasSessions bool
 	answer      federation.Recheck
+	// needsSignIn says that the token works, but that this is not enough to confirm the person.
+	needsSignIn bool
 }
 
 func (b tokenBatch) count() (found tally, problem error) {
 	for _, holder := range b.holders {
 		problem = cmp.Or(problem, holder.answer.Problem)
-		if holder.answer.Verdict != 0 {
-			found.answered++
-		}
-		if holder.answer.Verdict == fsm.Refused {
+
+		switch verdict := holder.answer.Verdict; {
+		case holder.needsSignIn || verdict == fsm.SessionsRefused:
+			found.needSignIn++
+		case verdict == fsm.Confirmed:
+			found.confirmed++
+		case verdict == fsm.Refused:
 			found.refused++
 			found.sample = append(found.sample, holder.token.User)
 		}
@@ -119,6 +134,10 @@ func (w *ownerWatch) readBatch(
 		page := r.ProviderTokens(w.provider.ID, slots, after, fsm.MaxTokenChanges)
 		for _, token := range page {
 			w.sortIntoBatch(r, &batch, token, recently)
+			if len(batch.holders) == w.rechecks.pace.batchSize() {
+				batch.next = token.User
+				return nil
+			}
 		}
 
 		if len(page) == fsm.MaxTokenChanges {
@@ -168,11 +187,28 @@ func (s *Service) hasAccessToLose(r *store.Reader, u iam.User) bool {
 		concernsSites(r, u)
 }
 
+// IsRedeeming tells whether this node waits for refresh tokens that it has not stored yet. Their holders would be
+// suspended if it stopped now, or lost the cluster.
+func (s *Service) IsRedeeming() bool { return s.redeeming.Load() > 0 }
+
 // redeemBatch asks the provider, and stores its answers.
 func (w *ownerWatch) redeemBatch(ctx context.Context, batch tokenBatch) error {
-	// The batch outlasts this node's leadership, because a lost successor would get its holder suspended.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOver)
+	unstored := w.exchangeTokens(ctx, batch)
+	w.doubtRefusals(ctx, batch)
+
+	storing, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOver)
 	defer cancel()
+
+	if err := cmp.Or(w.storeRefusals(storing, batch), unstored); err != nil {
+		return err
+	}
+	return w.storeConfirmations(storing, batch)
+}
+
+// exchangeTokens fills in the answers of a batch, and stores the successors of its tokens even if ctx ends.
+func (w *ownerWatch) exchangeTokens(ctx context.Context, batch tokenBatch) error {
+	w.redeeming.Add(1)
+	defer w.redeeming.Add(-1)
 
 	var asking sync.WaitGroup
 	for i := range batch.holders {
@@ -182,82 +218,21 @@ func (w *ownerWatch) redeemBatch(ctx context.Context, batch tokenBatch) error {
 	asking.Wait()
 
 	changes := batch.needless
-	var marks []fsm.TokenChange
 	for _, holder := range batch.holders {
-		w.noteSecret(batch.provider, holder.answer)
-
-		change := fsm.TokenChange{User: holder.token.User, Subject: holder.subject, IfVersion: holder.token.Version}
+		change := holder.change()
 		change.Sealed, change.Delete = holder.answer.Successor, holder.answer.Useless
+
 		worksAgain := holder.token.Refused && holder.answer.Verdict == fsm.Confirmed
-
-		switch {
-		case change.Sealed != nil || change.Delete || worksAgain:
+		if change.Sealed != nil || change.Delete || worksAgain {
 			changes = append(changes, change)
-		case holder.answer.Verdict == fsm.Refused && !holder.token.Refused:
-			change.Refused = true
-			marks = append(marks, change)
 		}
 	}
 
-	// The marks come after the verdicts, because a marked token is deleted if its holder is not suspended.
-	unstored := w.changeTokens(ctx, batch.provider.ID, changes...)
-	if err := cmp.Or(w.storeVerdicts(ctx, batch), unstored); err != nil {
-		return err
-	}
-	if err := w.changeTokens(ctx, batch.provider.ID, marks...); err != nil {
-		return err
-	}
-
-	w.followGroups(ctx, batch)
-	return nil
+	storing, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOver)
+	defer cancel()
+	return w.changeTokens(storing, batch.provider.ID, changes...)
 }
 
-func (w *ownerWatch) noteSecret(p iam.Provider, answer federation.Recheck) {
-	switch {
-	case answer.RefusesSecret:
-		w.rechecks.refusedVersion, w.rechecks.refusedUntil = p.Version, time.Now().Add(w.hour()+w.every)
-	case answer.Verdict != 0:
-		w.rechecks.refusedVersion = 0
-	}
-}
-
-func (s *Service) storeVerdicts(ctx context.Context, batch tokenBatch) error {
-	var answers []fsm.ProviderAnswer
-	for _, holder := range batch.holders {
-		verdict := holder.answer.Verdict
-		isKnown := (verdict == fsm.Refused && holder.token.Refused) || (verdict == fsm.SessionsRefused && !holder.hasSessions)
-		if verdict != 0 && !isKnown {
-			answers = append(answers, fsm.ProviderAnswer{User: holder.token.User, Subject: holder.subject, Verdict: verdict})
-		}
-	}
-
-	for len(answers) > 0 {
-		command := &fsm.FollowProvider{Provider: batch.provider.ID, AskedAfter: batch.askedAfter, Answers: answers}
-		result, err := s.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, command)
-		if err != nil {
-			return err
-		}
-
-		var handled int
-		if err := result.Decode(&handled); err != nil {
-			return err
-		}
-		answers = answers[handled:]
-	}
-	return nil
-}
-
-// followGroups changes nothing for an answer without groups, because many providers send them only at a sign-in.
-func (w *ownerWatch) followGroups(ctx context.Context, batch tokenBatch) {
-	if w.organizationOf(batch.provider.ID).Disabled {
-		return
-	}
-
-	for _, holder := range batch.holders {
-		if holder.answer.ListsGroups {
-			system := fsm.Origin{Actor: iam.ActorSystem}
-			err := w.TakeGroups(ctx, system, holder.token.User, batch.provider, holder.answer.Groups)
-			w.rechecks.problem = cmp.Or(err, w.rechecks.problem)
-		}
-	}
+func (h tokenHolder) change() fsm.TokenChange {
+	return fsm.TokenChange{User: h.token.User, Subject: h.subject, IfVersion: h.token.Version}
 }

@@ -28,6 +28,7 @@ type rechecks struct {
 	next     int64     // the first slot that is not done, counted as in slotNow
 	resumeAt time.Time // nothing is due before it
 	problem  error     // the latest since the last round
+	pace     recheckPace
 
 	thisHour, lastHour tally
 	hourEnds           time.Time
@@ -40,19 +41,22 @@ type rechecks struct {
 
 // tally counts verdicts.
 type tally struct {
-	answered, refused int
-	sample            []iam.ID // the first of the refused people
+	confirmed, refused, needSignIn int
+	sample                         []iam.ID // the first of the refused people
 }
+
+func (t tally) answered() int { return t.confirmed + t.refused + t.needSignIn }
 
 const maxRefusedSample = 100
 
 func (t *tally) add(more tally) {
-	t.answered += more.answered
+	t.confirmed += more.confirmed
+	t.needSignIn += more.needSignIn
 	t.refused += more.refused
 	t.sample = append(t.sample, more.sample[:min(len(more.sample), maxRefusedSample-len(t.sample))]...)
 }
 
-func (t tally) refusesMost() bool { return access.AreMostRefused(t.refused, t.answered) }
+func (t tally) refusesMost() bool { return access.AreMostRefused(t.refused, t.answered()) }
 
 // forgetIfReturned ends the alarm about people of whom most have been confirmed again.
 func (w *ownerWatch) forgetIfReturned(t *tally) {

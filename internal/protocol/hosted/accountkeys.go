@@ -3,9 +3,12 @@ package hosted
 import (
 	"context"
 	"strconv"
+	"time"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
+	"github.com/keystone-auth/keystone/store"
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
@@ -104,7 +107,14 @@ func (s *Site) describeAPIKeys(ctx context.Context, b *iam.Browser, page *pages.
 			Name:        k.Name,
 			Application: k.ClientID,
 			Scopes:      k.Scope,
-			Expires:     k.ExpiresAt.Std(),
+		}
+
+		if err := s.State.Read(func(r *store.Reader) error {
+			u, _ := r.User(b.UserID)
+			shown.Expires, shown.Provider = endOfKey(r, k, &access.Subject{User: u}, nil)
+			return nil
+		}); err != nil {
+			return err
 		}
 
 		shown.Suspended = s.SignIn.OAuth.IsSuspended(k)
@@ -122,4 +132,21 @@ func (s *Site) describeAPIKeys(ctx context.Context, b *iam.Browser, page *pages.
 		page.Applications = append(page.Applications, pages.Field{Name: app.Name, Value: app.ClientID})
 	}
 	return err
+}
+
+// endOfKey returns when an API key or a device password stops working: a visitor's ends with the visit. If that is the
+// limit of the provider that owns the account, it also returns the provider's title.
+func endOfKey(r *store.Reader, k iam.APIKey, owner *access.Subject, client *iam.Client) (_ time.Time, provider string) {
+	end := access.Deadline(r, access.Issued{
+		Limit:     access.NoLimit,
+		Subject:   owner,
+		Client:    client,
+		Expires:   k.ExpiresAt.Unix(),
+		AfterFeed: true,
+	})
+
+	if limit := access.LapsesAt(r, owner.User, access.LimitOfKeys); limit.Unix() < end {
+		return limit.Std(), access.OwnerOf(r, owner.User).Provider.Title
+	}
+	return time.Unix(end, 0), ""
 }

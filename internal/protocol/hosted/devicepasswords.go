@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -213,14 +212,7 @@ func shownDevicePassword(r *store.Reader, k iam.APIKey, owner *access.Subject, c
 		Suspended:   access.APIKeySuspended(r, k),
 	}
 
-	// A visitor's password ends with the visit.
-	shown.Until = time.Unix(access.Deadline(r, access.Issued{
-		Limit:     access.NoLimit, // it moves with every sign-in, and ends nothing
-		Subject:   owner,
-		Client:    client,
-		Expires:   k.ExpiresAt.Unix(),
-		AfterFeed: true,
-	}), 0)
+	shown.Until, shown.Provider = endOfKey(r, k, owner, client)
 	if k.LastUsed != 0 {
 		shown.Used = k.LastUsed.Std()
 	}

@@ -136,6 +136,12 @@ func (s *Site) Return(ctx context.Context, q *Request) (*Reply, error) {
 
 	q.From.Diagnosis.Through(p.Name)
 	i, err := s.SignIn.Identify(ctx, p, away, answer)
+	if errors.Is(err, federation.ErrOfflineRefused) {
+		s.Log.Warn("a sign-in is repeated without asking for a refresh token", "provider", p.Name, "error", err,
+			"detail", "Keystone can't ask the provider whether this person has left. Allow offline access at the provider.")
+		away.OfflineRefused, away.Trip.Consent = true, false
+		return s.depart(ctx, q, p, away, b, away.Trip.Fresh)
+	}
 	if err != nil {
 		return s.providerFailed(ctx, q, p, away, b, err)
 	}

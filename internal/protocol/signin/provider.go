@@ -28,6 +28,8 @@ type Away struct {
 	Hinted   bool            `cbor:"6,keyasint,omitempty"` // the application has chosen the provider, and not the person
 
 	Address string `cbor:"-"` // that has led to the provider; see federation.Trip.Hint
+	// OfflineRefused repeats a sign-in without asking for a refresh token; see federation.ErrOfflineRefused.
+	OfflineRefused bool `cbor:"-"`
 }
 
 // Found is an identity that belongs to no account yet. It travels through the pages on which its owner signs in or registers.
@@ -103,7 +105,7 @@ func (s *Service) Callback(p iam.Provider) string {
 // browser has to keep it in a cookie.
 func (s *Service) Leave(ctx context.Context, p iam.Provider, a Away, visit string) (to federation.Departure, state string, err error) {
 	a.Provider, a.Trip.Hint = p.ID, a.Address
-	a.Trip.Offline = s.Login.WantsRefreshTokens(p)
+	a.Trip.Offline = s.Login.WantsRefreshTokens(p) && !a.OfflineRefused
 
 	state = s.Web.Seal(awayPurpose, store.Encode(a), []byte(visit), s.Now())
 	if p.Kind == iam.ProviderSAML && len(state) > maxKept {

@@ -92,6 +92,7 @@ func compareProviders(d *difference, old, next *iam.Provider) {
 
 	ignore(&old.SignOut, &next.SignOut)
 	ignore(&old.HasInherited, &next.HasInherited)
+	ignore(&old.RefreshListsGroups, &next.RefreshListsGroups)
 	ignore(&old.Version, &next.Version)
 }
 

@@ -24,7 +24,7 @@ import (
 )
 
 // stopTimeout is how long the nodes may take to stop before they are killed. A node's own limit is shorter.
-const stopTimeout = config.CloseTimeout + 3*time.Second
+const stopTimeout = node.TokenGrace + config.CloseTimeout + 3*time.Second
 
 // errInterrupted means that the user stopped the command during its start. It is not reported as an error.
 var errInterrupted = errors.New("interrupted")

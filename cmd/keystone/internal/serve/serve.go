@@ -148,7 +148,7 @@ func RunNode(cmd *cobra.Command, c config.Config) error {
 }
 
 func closeNode(ctx context.Context, n *node.Node, c node.Config) error {
-	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.Drain+config.CloseTimeout)
+	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(c.Drain, node.TokenGrace)+config.CloseTimeout)
 	defer cancel()
 	if err := n.Close(closing); err != nil {
 		return fmt.Errorf("the node did not stop cleanly: %w", err)

@@ -61,7 +61,7 @@ try {
   await page.getByText('Alice Example').first().waitFor()
   console.log('People can sign in to Keycloak with Keystone.')
 
-  keystone('provider', 'update', 'acme-oidc', '--recheck')
+  assert(keystone('provider', 'show', 'acme-oidc').recheck) // although bob, who has signed in above, has no offline access
   const lea = await equip({ browser, issuer, provider: 'acme-oidc', person: 'lea', signInThere })
   await checkLeaver(lea, (enabled) => execFileSync('node', ['setup.mjs', 'enabled', keycloak, String(enabled)]))
 } catch (error) {

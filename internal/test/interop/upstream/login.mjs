@@ -11,7 +11,11 @@ async function signInThere(page, person) {
   await page.fill('input[name=login]', person)
   await page.fill('input[name=password]', 'anything')
   await page.click('button[type=submit]')
-  await page.getByText('Continue').click() // the provider asks for consent
+
+  // The provider asks for consent, and again for offline access if Keystone lacks the person's refresh token.
+  for (await page.waitForSelector('text=Continue'); page.url().startsWith(upstream); ) {
+    await Promise.all([page.waitForEvent('load'), page.getByText('Continue').click()])
+  }
 }
 
 async function signIn(person) {
@@ -34,7 +38,7 @@ try {
   await page.locator('#found').waitFor()
   console.log('People can sign in with oidc-provider.')
 
-  keystone('provider', 'update', 'acme', '--recheck')
+  assert(keystone('provider', 'show', 'acme').recheck)
   const lea = await equip({ browser, issuer, provider: 'acme', person: 'lea', signInThere })
   await checkLeaver(lea, (enabled) => fetch(`${upstream}/control?disabled=${enabled ? '' : 'lea'}`))
 

@@ -8,6 +8,7 @@ import { Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
 import { Loaded, Note, Receipt } from "../ui/state";
 import { Time, exactly } from "../ui/time";
+import { endOfKey } from "./end";
 
 interface Owner {
 	id: string;
@@ -76,7 +77,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								{keys.map((key) => (
 									<li key={key.id}>
 										<span>
-											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), `expires ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), endOfKey(key.expires_at, of)].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={key.last_used_at} empty="never used" />
 									</li>

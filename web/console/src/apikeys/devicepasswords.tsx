@@ -8,6 +8,7 @@ import { Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
 import { Loaded, Note, Receipt } from "../ui/state";
 import { Time, exactly } from "../ui/time";
+import { endOfKey } from "./end";
 
 const createAction = (id: string): Action => ({
 	label: "Create a device password",
@@ -58,7 +59,7 @@ export function DevicePasswords({ user }: { user: Schemas["User"] }) {
 									<li key={one.id}>
 										<span>
 											<bdi>{one.name}</bdi>{" "}
-											<span className="quiet">{[one.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", one.client_id, `expires ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<span className="quiet">{[one.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", one.client_id, endOfKey(one.expires_at, user)].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={one.last_used} empty="never used" />
 									</li>

@@ -14,7 +14,7 @@ import { difference } from "../ui/merge";
 import { Sheet } from "../ui/sheet";
 import { Empty, Loaded, Warnings } from "../ui/state";
 import { Limits, defaultLimits, handOverAction, readLimits, renewLinksAction } from "./ownership";
-import { passesTest, testProvider } from "./test";
+import { testProvider, testSettings } from "./test";
 
 type Provider = Schemas["Provider"];
 
@@ -84,7 +84,9 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 			send={async (entered) => {
 				const limits = difference(readLimits(entered), defaultLimits);
 				const body = { kind, ...withFilterOrNone(settings(entered)), ...limits, name: entered.text("name") || kind, button: undefined, recheck: recheckUnlessDefault(kind, entered) };
-				const enabled = await passesTest(body, "To add the provider turned off, choose “Add provider” again.");
+				const { works: enabled, offers_recheck: isOffered } = await testSettings(body, "To add the provider turned off, choose “Add provider” again.");
+				// A provider that fails the test has not said what it offers.
+				if (kind === "oidc" && entered.checked("recheck")) body.recheck = isOffered || !enabled || undefined;
 				return must(call.POST("/api/v1/admin/providers", { body: { ...body, enabled } }));
 			}}
 		>
@@ -98,10 +100,10 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 
 const rechecksByDefault = (kind: Provider["kind"]) => kind === "google" || kind === "microsoft";
 
-// The default also suits a provider that is open to anybody, for which the API refuses true.
+// The default also suits a provider that is open to anybody, for which the API refuses true. For the kind oidc, the test decides.
 function recheckUnlessDefault(kind: Provider["kind"], entered: Entered) {
 	const chosen = entered.checked("recheck");
-	return chosen === rechecksByDefault(kind) ? undefined : chosen;
+	return kind === "oidc" || chosen === rechecksByDefault(kind) ? undefined : chosen;
 }
 
 const issuers: Partial<Record<Provider["kind"], string>> = {
@@ -158,7 +160,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 			<Check label="Accept the provider's second factor instead of Keystone's" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
 			<Check label="Treat the provider's email addresses as confirmed" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its people’s email addresses but doesn’t mark the addresses as confirmed." />
 			{kind !== "apple" && kind !== "github" && (
-				<Check label="Ask the provider every hour who has left" name="recheck" defaultChecked={provider ? Boolean(provider.recheck) : rechecksByDefault(kind)} hint="Keystone keeps a refresh token for each person, and suspends people whose token the provider refuses. The provider must allow offline access, and be limited to your organization." />
+				<Check label="Ask the provider every hour who has left" name="recheck" defaultChecked={provider ? Boolean(provider.recheck) : kind === "oidc" || rechecksByDefault(kind)} hint="Keystone keeps a refresh token for each person, and suspends people whose token the provider refuses. The provider must offer offline access, and be limited to your organization." />
 			)}
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 			<Limits provider={provider} />
@@ -273,7 +275,7 @@ function EditProvider({ start, close }: { start: Versioned<Editable>; close: () 
 			save={async (changed, version) => {
 				const body = withFilterOrNone(changed);
 				if (enabled && (body.issuer || body.client_id || body.client_secret || body.saml_metadata)) {
-					await passesTest({ kind, ...body }, "To save the change anyway, choose “Save” again.", id);
+					await testSettings({ kind, ...body }, "To save the change anyway, choose “Save” again.", id);
 				}
 				await confirmLoss({ kind: "provider", name: id, change: body });
 				return must(call.PATCH("/api/v1/admin/providers/{id}", { params: { path: { id }, header: { "If-Match": version } }, body }));

@@ -23,14 +23,15 @@ export async function testProvider(id: string, user?: string) {
 
 let failed = ""; // the settings whose test has just failed
 
-// passesTest tries a provider's settings before they are saved. If the test fails, it throws the problem with the advice.
-// If the same settings are sent again and still fail, it returns false. provider is the one that they change, if any.
-export async function passesTest(body: Schemas["ProviderRequest"], advice: string, provider?: string): Promise<boolean> {
-	const { works, problem } = await must(call.POST("/api/v1/admin/providers/test", { params: { query: { provider } }, body }));
+// testSettings tries a provider's settings before they are saved. If the test fails, it throws the problem with the advice.
+// If the same settings are sent again and still fail, it returns that result. provider is the one that they change, if any.
+export async function testSettings(body: Schemas["ProviderRequest"], advice: string, provider?: string): Promise<Schemas["ProviderTest"]> {
+	const result = await must(call.POST("/api/v1/admin/providers/test", { params: { query: { provider } }, body }));
+	const { works, problem } = result;
 	const settings = JSON.stringify([provider, { ...body, client_secret: undefined }, problem]);
 	if (!works && settings !== failed) {
 		failed = settings;
 		throw { error_description: `Nothing was saved yet, because the provider's test failed: ${problem}. ${advice}` };
 	}
-	return works;
+	return result;
 }
