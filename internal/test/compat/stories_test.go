@@ -109,6 +109,14 @@ func (s *story) refuses(claims ...claim) {
 func (s *story) userPath() string   { return "/users/" + s.name }
 func (s *story) clientPath() string { return "/clients/" + s.name }
 
+// endOfLockDown is the change with which the node's release enables a locked-down user.
+func (s *story) endOfLockDown() string {
+	if strings.Contains(string(s.node.run("user", "enable", "--help")), "--false-alarm") {
+		return `{"is_active":true,"false_alarm":true}`
+	}
+	return `{"is_active":true}`
+}
+
 // createUser returns the user's sign-in.
 func (s *story) createUser() claim {
 	s.manage("POST", "/users", fmt.Sprintf(
@@ -213,7 +221,7 @@ var plots = []struct {
 		s.manage("POST", s.userPath()+"/lock-down", "")
 		s.refuses(first, access, renewal)
 		s.manage("POST", s.userPath()+"/reset-password", `{"new_password":"`+secondPassword+`"}`)
-		s.manage("PATCH", s.userPath(), `{"is_active":true,"false_alarm":true}`)
+		s.manage("PATCH", s.userPath(), s.endOfLockDown())
 		s.accepts(signIn(s.name, secondPassword))
 	}},
 	{"reused-name", func(s *story) {
