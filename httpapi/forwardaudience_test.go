@@ -106,7 +106,7 @@ func TestAdviceForWebsiteWorks(t *testing.T) {
 			before = s.aliceThrough(c)
 		}
 
-		refusal := s.open().ask(askingForPayroll(before)["nginx"]).body
+		refusal := s.open().ask(askingForPayroll(before)["Caddy and Traefik"]).body
 		if !strings.Contains(refusal, "keystone client update "+id+" ") {
 			t.Fatalf("%s: %s", id, refusal)
 		}

@@ -118,7 +118,7 @@ func TestShortPathFollowsAWebsitesRules(t *testing.T) {
 		if a := s.open().ask(request); a.status != c.status {
 			t.Errorf("after %s: %d %s", c.change, a.status, a.body)
 		}
-		s.agree("after "+c.change, request, false)
+		s.agree("after "+c.change, request, c.status == 200)
 
 		s.operate(patch(c.path, c.undo))
 	}

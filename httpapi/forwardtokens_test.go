@@ -50,7 +50,7 @@ func TestProxyMayAskToIgnoreTokens(t *testing.T) {
 	}
 
 	for target, advice := range map[string]string{ignoring: "send the cookie", verifyingWiki: "as a bearer token"} {
-		if a := s.open().ask(ask(target, "/")); !strings.Contains(a.body, advice) {
+		if a := s.open().ask(ask(strings.Replace(target, "check", "explain", 1), "/")); !strings.Contains(a.body, advice) {
 			t.Errorf("%s: %s, want the advice %q", target, a.body, advice)
 		}
 	}

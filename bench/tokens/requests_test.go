@@ -72,6 +72,20 @@ func (c *company) checks(b *testing.B, tokens []string, moreForm string) testben
 	})
 }
 
+// jsonChecks introspects with HTTP Basic and a JSON object, which has moreFields after the token.
+func (c *company) jsonChecks(b *testing.B, tokens []string, moreFields string, headers ...[2]string) testbench.Load {
+	basic, url := c.basicOfService(), c.Nodes[0].URL+"/api/v1/auth/introspect"
+	return c.requests(b, len(tokens), url, `"active":true`, func(r *fasthttp.Request, person int) {
+		r.Header.SetMethod(fasthttp.MethodPost)
+		r.Header.SetContentType("application/json")
+		r.Header.Set(fasthttp.HeaderAuthorization, basic)
+		for _, h := range headers {
+			r.Header.Set(h[0], h[1])
+		}
+		r.SetBodyString(`{"token":"` + tokens[person] + `"` + moreFields + `}`)
+	})
+}
+
 // warmChecks is checks of tokens that the node has seen once. It sees them in batches, which is quicker.
 func (c *company) warmChecks(b *testing.B, tokens []string) testbench.Load {
 	batches := slices.Collect(slices.Chunk(tokens, api.MaxIntrospectBatch/4))
@@ -140,14 +154,15 @@ func (c *company) recordSDKRequest(b *testing.B, token string) recordedRequest {
 // generated nginx file asks about its visitors.
 func (c *company) addWebsite(b *testing.B) (url string) {
 	node := c.Nodes[0]
-	_, err := node.Operator.ChangeSettings(b.Context(), map[string]*string{"KEYSTONE_PUBLIC_URL": &node.URL})
+	public := strings.Replace(node.URL, "127.0.0.1", "localhost", 1) // nginx finds no IP address in a certificate
+	_, err := node.Operator.ChangeSettings(b.Context(), map[string]*string{"KEYSTONE_PUBLIC_URL": &public})
 	testbench.Check(b, err)
 	request := api.CreateClientRequest{ClientID: website}
 	request.RedirectURIs = []string{"https://" + websiteHost + "/.keystone/callback"}
 	request.FirstParty = new(true)
 	c.CreateApplication(request)
 
-	callsWebsite := api.PatchClientRequest{Audiences: api.To([]string{website, node.URL})}
+	callsWebsite := api.PatchClientRequest{Audiences: api.To([]string{website, public})}
 	_, err = node.Operator.PatchClient(b.Context(), c.shop.ClientID, callsWebsite)
 	testbench.Check(b, err)
 
@@ -166,12 +181,15 @@ func (c *company) addWebsite(b *testing.B) (url string) {
 }
 
 // proxiedHeaders are those that the generated nginx file sets, and those that it passes on from a browser.
-var proxiedHeaders = [][2]string{
+var proxiedHeaders = append([][2]string{
 	{"X-Forwarded-For", "192.0.2.1"},
 	{"X-Forwarded-Proto", "https"},
 	{"X-Forwarded-Host", websiteHost},
 	{"X-Forwarded-Uri", "/pages/welcome"},
 	{"X-Forwarded-Method", "GET"},
+}, browserHeaders...)
+
+var browserHeaders = [][2]string{
 	{"User-Agent", fill.BrowserAgent},
 	{"Accept", "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"},
 	{"Accept-Encoding", "gzip, deflate, br, zstd"},
@@ -179,10 +197,11 @@ var proxiedHeaders = [][2]string{
 	{"Sec-Fetch-Mode", "navigate"},
 }
 
-// proxied asks as nginx does, with each person's value in a header.
-func (c *company) proxied(b *testing.B, url, header string, values []string) testbench.Load {
+// proxied sends the request of a proxy without running one, with each person's value in a header.
+func (c *company) proxied(b *testing.B, url, header string, values []string, more ...[2]string) testbench.Load {
+	headers := slices.Concat(proxiedHeaders, more)
 	return c.requests(b, len(values), url, "", func(r *fasthttp.Request, person int) {
-		for _, h := range proxiedHeaders {
+		for _, h := range headers {
 			r.Header.Set(h[0], h[1])
 		}
 		r.Header.Set(header, values[person])

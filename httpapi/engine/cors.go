@@ -50,6 +50,22 @@ func (s *Server) addCORSHeaders(ctx *fasthttp.RequestCtx) {
 	answer.Set(fasthttp.HeaderAccessControlExposeHeaders, corsAnswerHeaders)
 }
 
+// appendCORSHeaders is addCORSHeaders for the short path, which serves no pages.
+func (s *Server) appendCORSHeaders(p *Plain) {
+	if len(s.allowedOrigins()) > 0 {
+		p.Headers = append(p.Headers, "Vary: Origin\r\n"...)
+	}
+
+	isListed := p.Origin != nil && s.originAllowed(string(p.Origin))
+	if isListed || p.AllowsOrigin {
+		p.Headers = appendField(p.Headers, fasthttp.HeaderAccessControlAllowOrigin, p.Origin)
+		p.Headers = append(p.Headers, fasthttp.HeaderAccessControlAllowCredentials+": true\r\n"...)
+	}
+	if isListed {
+		p.Headers = append(p.Headers, fasthttp.HeaderAccessControlExposeHeaders+": "+corsAnswerHeaders+"\r\n"...)
+	}
+}
+
 // pageMark marks requests for hosted pages. They rely on cookies, so no script of another origin may read them.
 type pageMark struct{}
 

@@ -108,8 +108,12 @@ func (x *Exchange) refuseEmptyInURL() error {
 	if len(guard.parameters) == 0 {
 		return nil
 	}
-	for name, value := range x.HTTP.QueryArgs().All() {
-		if len(bytes.TrimSpace(value)) == 0 && slices.Contains(guard.parameters, string(name)) {
+	return guard.refuseInQuery(x.HTTP.QueryArgs())
+}
+
+func (g *emptyGuard) refuseInQuery(query *fasthttp.Args) error {
+	for name, value := range query.All() {
+		if len(bytes.TrimSpace(value)) == 0 && slices.Contains(g.parameters, string(name)) {
 			return refuseEmpty(string(name), "is empty. Give it a value, or leave it out")
 		}
 	}

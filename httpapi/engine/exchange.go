@@ -113,6 +113,11 @@ func (s *Server) serve(rt *Route, h handler) fasthttp.RequestHandler {
 		}
 
 		x.call(h)
+		if rt.OmitsBody != nil && rt.OmitsBody(x) {
+			ctx.Response.ResetBody()
+			ctx.Response.Header.Del(fasthttp.HeaderContentType)
+		}
+
 		x.setIndexHeader()
 		status, took := ctx.Response.StatusCode(), time.Since(x.start)
 		m.observe(status, took)

@@ -46,17 +46,23 @@ func isIdentityHeader(name []byte) bool {
 	return len(letters) >= len(claim) && string(letters[:len(claim)]) == claim
 }
 
-// HasPathHeader tells whether the request has a header, in any spelling, by which a server changes the path that its application sees.
-// IIS and some PHP frameworks replace the path with X-Original-URL or X-Rewrite-URL. Gunicorn cuts SCRIPT_NAME off its start, and by
-// default also accepts PATH_INFO from a proxy.
+// HasPathHeader tells whether the request has a header by which a server changes the path that its application sees.
 func (x *Exchange) HasPathHeader() bool {
-	var room [maxFoldedName]byte
 	for line := range bytes.Lines(x.HTTP.Request.Header.RawHeaders()) {
-		name, _, _ := bytes.Cut(line, []byte(":"))
-		switch string(foldName(&room, name)) {
-		case "xoriginalurl", "xrewriteurl", "scriptname", "pathinfo":
+		if name, _, _ := bytes.Cut(line, []byte(":")); isPathHeader(name) {
 			return true
 		}
+	}
+	return false
+}
+
+// isPathHeader accepts any spelling. IIS and some PHP frameworks replace the path with X-Original-URL or X-Rewrite-URL.
+// Gunicorn cuts SCRIPT_NAME off its start, and by default also accepts PATH_INFO from a proxy.
+func isPathHeader(name []byte) bool {
+	var room [maxFoldedName]byte
+	switch string(foldName(&room, name)) {
+	case "xoriginalurl", "xrewriteurl", "scriptname", "pathinfo":
+		return true
 	}
 	return false
 }

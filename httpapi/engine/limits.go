@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -20,15 +21,16 @@ type limitKind uint8
 
 // The kinds of rate limit that a route can have.
 const (
-	Unlimited     limitKind = iota
-	LimitAPI                // by caller
-	LimitRegister           // by address
-	LimitByGrant            // login, refresh or service token: the handler knows which
-	LimitByClient           // the calling client's own limit, which the handler applies
-	LimitMail               // by address: the request sends a message
-	LimitPassword           // by user: the request tries a password
-	LimitPage               // by address: a login is several pages, and many people may share an address
-	LimitRefused            // by address, and only for invalid credentials: a page is dozens of requests
+	Unlimited       limitKind = iota
+	LimitAPI                  // by caller
+	LimitRegister             // by address
+	LimitByGrant              // login, refresh or service token: the handler knows which
+	LimitByClient             // the calling client's own limit, which the handler applies
+	LimitMail                 // by address: the request sends a message
+	LimitPassword             // by user: the request tries a password
+	LimitPage                 // by address: a login is several pages, and many people may share an address
+	LimitRefused              // by address, and only for invalid credentials: a page is dozens of requests
+	LimitAPIOrCheck           // LimitAPI, which makes an exception for a user's valid token: gateways check tokens this way
 )
 
 // admit counts a request toward all of the limits or none, and refuses it if one is exceeded. Either way, the response headers describe the
@@ -46,6 +48,23 @@ func (x *Exchange) waive(caller string, limits ...ratelimit.Limit) error {
 		x.limitHeaders(x.server.Limiter.Look(caller, limits...))
 	}
 	return nil
+}
+
+// waiveHere is waive without asking other nodes, which would cost more than a token check.
+func (x *Exchange) waiveHere(caller string, limits ...ratelimit.Limit) error {
+	if x.server.Limiter != nil && !x.Operator {
+		x.limitHeaders(x.server.Limiter.LookHere(caller, limits...))
+	}
+	return nil
+}
+
+// isTokenCheck tells whether the request gets the exception of LimitAPIOrCheck.
+func (x *Exchange) isTokenCheck() bool {
+	if x.Route.Limit != LimitAPIOrCheck {
+		return false
+	}
+	_, isPerson := x.Caller.User()
+	return isPerson && slices.Contains(x.Caller.Claims.Scope, iam.ScopeOpenID)
 }
 
 func (x *Exchange) applyAdmission(a quorum.Admission) error {
@@ -73,12 +92,15 @@ func (x *Exchange) admitRouteAs(endsAccess bool) error {
 	}
 
 	switch x.Route.Limit {
-	case LimitAPI:
+	case LimitAPI, LimitAPIOrCheck:
 		if x.server.hasOwnLimit(x.Caller) { // it replaces the general limit
 			return x.admitOwn()
 		}
 		limit := x.server.Limits().API
 		admit := x.admitterFor(limit, endsAccess)
+		if x.isTokenCheck() && limit.MakesExceptions() {
+			admit = x.waiveHere
+		}
 		if x.Route.Revokes && (x.Caller.Claims != nil || x.Caller.Client != nil) { // no other traffic may hold up a logout or a lock-down
 			limit = limit.Named("revocations")
 		}

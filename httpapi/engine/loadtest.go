@@ -33,7 +33,7 @@ func (x *Exchange) exemptsRoute() bool {
 		return false
 	case x.Route.Limit == LimitPage:
 		return x.Route.Path == "/oauth2/authorize" && x.HTTP.IsGet() && test.Covers(x.Query("client_id"))
-	case x.Route.Limit != LimitAPI || x.Caller.Client == nil && x.Caller.Claims == nil:
+	case x.Route.Limit != LimitAPI && x.Route.Limit != LimitAPIOrCheck, x.Caller.Client == nil && x.Caller.Claims == nil:
 		return false
 	case x.Origin().Actor == test.Actor:
 		return true

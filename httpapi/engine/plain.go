@@ -20,6 +20,7 @@ type plainHead struct {
 
 	// oddForwarding says that a header with the caller's address is repeated or padded. Few requests need the address.
 	oddForwarding bool
+	hasPathHeader bool // see isPathHeader
 }
 
 // The headers that the short path reads.
@@ -34,6 +35,12 @@ const (
 	fieldConnection
 	fieldForwardedFor
 	fieldForwarded
+	fieldUpgrade
+	fieldOrigin
+	fieldCookie
+	fieldForwardedHost
+	fieldForwardedProto
+	fieldForwardedURI
 	plainFields
 
 	fieldIgnored // the header can't affect a short route's response
@@ -64,9 +71,21 @@ func plainField(name []byte) int {
 		return fieldForwardedFor
 	case "forwarded":
 		return fieldForwarded
+	case "upgrade":
+		return fieldUpgrade
+	case "origin":
+		return fieldOrigin
+	case "cookie":
+		return fieldCookie
+	case "x-forwarded-host":
+		return fieldForwardedHost
+	case "x-forwarded-proto":
+		return fieldForwardedProto
+	case "x-forwarded-uri":
+		return fieldForwardedURI
 	case "keystone-load-test": // it lifts limits that short routes do not have, and must not change what a load test measures
 		return fieldIgnored
-	case "transfer-encoding", "content-encoding", "trailer", "expect", "upgrade", "origin", "dpop":
+	case "transfer-encoding", "content-encoding", "trailer", "expect", "dpop":
 		return fieldGeneral
 	}
 
@@ -106,14 +125,23 @@ func (h *plainHead) read(text []byte, routes []shortRoute) plainness {
 	}
 
 	h.size = len(text) - len(rest)
-	connection := h.values[fieldConnection]
 	switch {
-	case len(h.values[fieldHost]) == 0, !h.readLength(), connection != nil && !bytes.EqualFold(connection, []byte("keep-alive")):
+	case len(h.values[fieldHost]) == 0, !h.readLength(), !h.keepsConnection():
 		return notPlain
 	case len(rest) < h.length:
 		return plainSoFar
 	}
 	return plainWhole
+}
+
+// keepsConnection tells whether the connection goes on with HTTP/1.1. Without TLS, Java offers an upgrade to HTTP/2 with
+// every request, which both paths ignore.
+func (h *plainHead) keepsConnection() bool {
+	connection, upgrade := h.values[fieldConnection], h.values[fieldUpgrade]
+	if upgrade != nil {
+		return string(upgrade) == "h2c" && string(connection) == "Upgrade, HTTP2-Settings"
+	}
+	return connection == nil || bytes.EqualFold(connection, []byte("keep-alive"))
 }
 
 // cutLine cuts off a line of printable ASCII.
@@ -188,6 +216,7 @@ func (h *plainHead) readField(line []byte) bool {
 
 	field := plainField(name[:colon])
 	if field >= plainFields {
+		h.hasPathHeader = h.hasPathHeader || (h.route.isVerify && isPathHeader(name[:colon]))
 		return field == fieldIgnored
 	}
 

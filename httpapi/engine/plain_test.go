@@ -17,6 +17,7 @@ func FuzzPlainHead(f *testing.F) {
 		"Authorization:  Basic YTpi\r\nContent-Type: a/b; c\r\nAccept: */*\r\nX-Request-ID: 1\r\nConnection: keep-alive\r\nContent-Length: 1\r\n\r\nx",
 		"Content-Length: 1\r\ncontent-length: 2\r\n\r\nab", "Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n", "Content-Length : 1\r\n\r\na",
 		"A: b\r\n c\r\n\r\n", "A: b\nContent-Length: 1\r\n\r\na", "A: b\rc\r\n\r\n", "A: 12345678\x7f12345678\r\n\r\n", "A:\r\n\r\n",
+		"Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\n\r\n", "Origin: a\r\nX-Forwarded-Host:  b\r\nX-Forwarded-Uri: /c\r\n\r\n",
 		"Connection: close\r\n\r\n", "traceparent: 1\r\n\r\n", "Expect: 100-continue\r\n\r\n", "Host: b.test\r\n\r\n", "Content_Length: 1\r\n\r\na",
 	} {
 		f.Add([]byte(post + more))
@@ -62,6 +63,9 @@ func FuzzPlainHead(f *testing.F) {
 			"accept":        {head.values[fieldAccept], h.Peek("Accept")},
 			"request id":    {head.values[fieldRequestID], h.Peek(headerRequestID)},
 			"traceparent":   {head.values[fieldTraceparent], h.Peek("Traceparent")},
+			"origin":        {head.values[fieldOrigin], h.Peek("Origin")},
+			"site":          {head.values[fieldForwardedHost], h.Peek("X-Forwarded-Host")},
+			"site's path":   {head.values[fieldForwardedURI], h.Peek("X-Forwarded-Uri")},
 			"authorization": {head.values[fieldAuthorization], bytes.Join(h.PeekAll("Authorization"), []byte("\n"))},
 		} {
 			if !bytes.Equal(pair[0], pair[1]) {

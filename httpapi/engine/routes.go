@@ -25,6 +25,8 @@ type Route struct {
 	// Short answers common requests exactly as Handle would, but faster. It returns false for all other requests. If it
 	// is nil, the route has no short path.
 	Short func(*Plain) bool
+	// OmitsBody tells whether to send a finished answer of Handle without its body. It may be nil.
+	OmitsBody func(*Exchange) bool
 
 	Auth        authKind
 	AnyAudience bool // also accepts tokens for other audiences, because the route is about the token itself

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/subtle"
 	"encoding/base64"
+	"iter"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
+	"github.com/keystone-auth/keystone/internal/state/view"
 )
 
 // The short path serves high-volume requests that are plain (see plain.go) and can be answered from memory. It never refuses, waits,
@@ -27,11 +29,21 @@ type Plain struct {
 	Query                     fasthttp.Args
 	Form                      form // empty unless the body is a form
 	Now                       iam.Time
-	// Caller is a client with its secret, or a bearer token. The claims are those of View.VerifyKnown.
+	// Caller is a client with its secret, or a bearer token. The claims are those of View.VerifyKnown. At VerifyPath, a
+	// visitor may need no token, so the handler sets the caller.
 	Caller oauth.Caller
 
-	Headers []byte // whole lines to add to the answer, with their CRLF
-	Answer  []byte // JSON, to be sent with status 200
+	Authorization, Origin                       []byte // nil: the header was not sent
+	ForwardedHost, ForwardedProto, ForwardedURI []byte
+	HasPathHeader                               bool // as Exchange.HasPathHeader, at VerifyPath
+
+	Headers      []byte // whole lines to add to the answer, with their CRLF
+	Answer       []byte // JSON or nothing, to be sent with status 200
+	AllowsOrigin bool   // a script of Origin may read the answer
+
+	view         *view.View
+	cookie       []byte
+	cookieParser fasthttp.RequestHeader
 
 	wire   []byte // the whole response
 	date   []byte // the Date header line, cached for the Unix time in second
@@ -44,6 +56,26 @@ func (p *Plain) HasMediaType(media string) bool {
 	return string(named) == media
 }
 
+// Cookies returns the request's cookies, as the general path parses them.
+func (p *Plain) Cookies() iter.Seq2[[]byte, []byte] {
+	p.cookieParser.Reset()
+	p.cookieParser.SetBytesV(fasthttp.HeaderCookie, p.cookie)
+	return p.cookieParser.Cookies()
+}
+
+// IdentifyBearer sets Caller, and tells whether the request has a token or an API key that is known to be valid, and
+// needs no proof of possession.
+func (p *Plain) IdentifyBearer() bool {
+	token, isBearer := bytes.CutPrefix(p.Authorization, []byte("Bearer "))
+	if !isBearer {
+		return false
+	}
+
+	claims, foreign := p.view.VerifyKnown(token, p.Now)
+	p.Caller = oauth.Caller{Claims: claims, Foreign: foreign}
+	return claims != nil && claims.Binding == (iam.Binding{})
+}
+
 var plains = sync.Pool{New: func() any { return new(Plain) }}
 
 // shortRoute is a route that has a short path.
@@ -53,6 +85,8 @@ type shortRoute struct {
 	maxBody int
 	head    []byte // the status line and headers that every response shares
 	metrics *endpointMetrics
+
+	isVerify bool
 }
 
 func (s *Server) shortRoutes(table []Route) (routes []shortRoute) {
@@ -67,12 +101,14 @@ func (s *Server) shortRoutes(table []Route) (routes []shortRoute) {
 			panic("BUG: the route " + rt.Path + " has a shortcut handler (Route.Short), which would skip checks that the route requires. Please report this error")
 		}
 
-		head := []byte("HTTP/1.1 200 OK\r\nContent-Type: " + ContentJSON + "\r\n")
+		rt.guardEmpty(table)
+		head := []byte("HTTP/1.1 200 OK\r\n")
 		for name, value := range commonHead(&rt).All() {
 			head = appendField(head, string(name), value)
 		}
 
 		short := shortRoute{Route: &rt, target: rt.Method + " " + rt.Path, head: head, metrics: s.metrics.endpoint(&rt)}
+		short.isVerify = rt.Path == VerifyPath
 		if rt.Body != BodyNone {
 			short.maxBody = rt.maxBody()
 		}
@@ -101,8 +137,9 @@ func (c *shortConn) answer(head *plainHead, body []byte) (answered bool, err err
 	p := plains.Get().(*Plain)
 	defer p.release()
 
-	p.ContentType, p.Accept, p.Body = head.values[fieldContentType], head.values[fieldAccept], body
+	p.setRequest(head, body)
 	p.Query.ParseBytes(head.query)
+	p.view = s.View
 	p.Now = iam.Time(0).Add(reading.Day)
 	if !c.decide(head, p) {
 		return false, nil
@@ -110,24 +147,36 @@ func (c *shortConn) answer(head *plainHead, body []byte) (answered bool, err err
 
 	if p.Caller.Client != nil {
 		s.OAuth.UsedSecret(p.Caller.Client, p.Now)
-	} else {
+	} else if p.Caller.Claims != nil {
 		s.OAuth.Used(p.Caller.Claims, p.Now)
 	}
 
 	if term := s.View.FeedTerm(); term != nil {
 		p.Headers = append(appendFeedAge(append(p.Headers, HeaderFeedAge+": "...), term, p.Now), "\r\n"...)
 	}
-	if len(s.allowedOrigins()) > 0 && !head.route.isPage() {
-		p.Headers = append(p.Headers, "Vary: Origin\r\n"...)
-	}
+	s.appendCORSHeaders(p)
 
 	p.render(head, c.secure, reading.Index, start)
 	head.route.metrics.observe(fasthttp.StatusOK, time.Since(start))
 	return true, c.send(p.wire, start)
 }
 
+func (p *Plain) setRequest(head *plainHead, body []byte) {
+	p.Body = body
+	p.ContentType = head.values[fieldContentType]
+	p.Accept = head.values[fieldAccept]
+	p.Authorization = head.values[fieldAuthorization]
+	p.Origin = head.values[fieldOrigin]
+	p.cookie = head.values[fieldCookie]
+	p.ForwardedHost = head.values[fieldForwardedHost]
+	p.ForwardedProto = head.values[fieldForwardedProto]
+	p.ForwardedURI = head.values[fieldForwardedURI]
+	p.HasPathHeader = head.hasPathHeader
+}
+
 func (p *Plain) release() {
-	p.ContentType, p.Accept, p.Body, p.Caller = nil, nil, nil, oauth.Caller{}
+	p.setRequest(&plainHead{}, nil)
+	p.view, p.Caller, p.AllowsOrigin = nil, oauth.Caller{}, false
 	p.Headers, p.Answer = p.Headers[:0], p.Answer[:0]
 	p.Form.parameters = p.Form.parameters[:0] // the next request must not get these credentials
 	if cap(p.wire) <= maxReusedBuffer {
@@ -163,7 +212,7 @@ func (c *shortConn) decide(head *plainHead, p *Plain) (answered bool) {
 	if p.HasMediaType("application/x-www-form-urlencoded") && p.Form.Read(p.Body) != nil {
 		return false
 	}
-	if !c.identify(head, p) {
+	if rt.empty.refuseInQuery(&p.Query) != nil || (!rt.isVerify && !c.identify(head, p)) {
 		return false
 	}
 	if rt.Limit == LimitByClient && s.Limiter != nil && s.hasOwnLimit(p.Caller) {
@@ -181,10 +230,8 @@ func (c *shortConn) identify(head *plainHead, p *Plain) bool {
 	}
 
 	id, secret := p.Form.Get("client_id"), p.Form.Get("client_secret")
-	if token, ok := bytes.CutPrefix(authorization, []byte("Bearer ")); ok {
-		claims, foreign := c.server.View.VerifyKnown(token, p.Now)
-		p.Caller = oauth.Caller{Claims: claims, Foreign: foreign}
-		return len(secret) == 0 && claims != nil && claims.Binding == (iam.Binding{}) && (!claims.APIKey || rt.Path == VerifyPath)
+	if bytes.HasPrefix(authorization, []byte("Bearer ")) {
+		return len(secret) == 0 && p.IdentifyBearer() && !p.Caller.Claims.APIKey
 	}
 
 	if rt.Auth != ClientOrBearer {
@@ -244,6 +291,9 @@ func (p *Plain) render(head *plainHead, secure bool, index uint64, now time.Time
 	}
 
 	b := append(append(p.wire[:0], head.route.head...), p.date...)
+	if len(p.Answer) > 0 {
+		b = append(b, "Content-Type: "+ContentJSON+"\r\n"...)
+	}
 	if secure {
 		b = appendField(b, fasthttp.HeaderStrictTransportSecurity, strictTransport)
 	}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"net/netip"
 
 	"github.com/valyala/fasthttp"
 )
@@ -25,3 +26,6 @@ func asGet(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 		h(ctx)
 	}
 }
+
+// Address returns the caller's IP address, or the visitor's if a trusted proxy asks. It is invalid if it is unknown.
+func (x *Exchange) Address() netip.Addr { return x.ip() }

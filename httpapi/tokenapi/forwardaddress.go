@@ -3,7 +3,6 @@ package tokenapi
 import (
 	"net/netip"
 
-	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -13,8 +12,7 @@ import (
 func isKeyOfService(c *token.Claims) bool { return c.APIKey && c.Type == token.TypeService }
 
 // checkAddressOfKey refuses a service's API key if the visitor is outside the service's allowed_ips.
-func (a *API) checkAddressOfKey(x *engine.Exchange) error {
-	c := x.Caller.Claims
+func (a *API) checkAddressOfKey(c *token.Claims, from netip.Addr) error {
 	if !isKeyOfService(c) {
 		return nil
 	}
@@ -24,8 +22,7 @@ func (a *API) checkAddressOfKey(x *engine.Exchange) error {
 		return nil
 	}
 
-	from, _ := netip.ParseAddr(x.Origin().IP) // no network contains an unknown address
-	if !client.AllowsAddress(from) {
+	if !client.AllowsAddress(from) { // no network contains an unknown address
 		return iam.Errorf(iam.Forbidden, "This API key can't be used from your IP address, because the address is not "+
 			"in the allowed_ips of its client. If the address is a proxy's, add it to KEYSTONE_TRUSTED_PROXIES.")
 	}

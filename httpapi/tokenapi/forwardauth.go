@@ -1,13 +1,12 @@
 package tokenapi
 
 import (
+	"bytes"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
-	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -23,6 +22,7 @@ func (a *API) verifyRoutes() []engine.Route {
 			Path:        engine.VerifyPath,
 			Handle:      engine.Handle(a.verify).Unless(a.verifyBrowser),
 			Short:       a.verifyShort,
+			OmitsBody:   a.verifyOmitsBody,
 			Auth:        engine.Bearer,
 			AnyAudience: true,
 			Limit:       engine.LimitRefused,
@@ -40,25 +40,17 @@ func (a *API) verify(_ context.Context, x *engine.Exchange, _ engine.Nothing) (a
 		return api.Verified{}, x.NoCredentials()
 	}
 
-	audience := x.Query("audience")
-	if err := a.checkForwardedAudience(x, audience); err != nil {
+	headers, refusedBy, err := a.admitProxied(make([]byte, 0, 512), a.readProxyCheck(x), c)
+	if refusedBy != nil {
+		user, _ := iam.ParseID(c.Subject) // zero for a service
+		x.Diagnosis().At(refusedBy.ClientID)
+		x.Diagnosis().About(user)
+	}
+	if err != nil {
 		return api.Verified{}, err
 	}
 
-	for _, scope := range requiredScopes(x) {
-		if !iam.Grants(c.Scope, scope) {
-			return api.Verified{}, iam.Errorf(iam.InsufficientScope, "The token does not have all requested scopes.")
-		}
-	}
-
-	if err := a.checkAddressOfKey(x); err != nil {
-		return api.Verified{}, err
-	}
-	if err := a.applyAccessRules(x, audience); err != nil {
-		return api.Verified{}, err
-	}
-
-	setIdentityHeaders(x, c)
+	setHeaderLines(x, headers)
 	verified := api.Verified{
 		Subject:  c.Subject,
 		Type:     c.Type,
@@ -72,10 +64,50 @@ func (a *API) verify(_ context.Context, x *engine.Exchange, _ engine.Nothing) (a
 	return verified, checkBeforeAllowing(x)
 }
 
+// admitProxied has all rules about an authenticated caller, for both paths. It appends the header lines that identify
+// the caller. refusedBy is the application whose access rules have caused the error, if any.
+func (a *API) admitProxied(dst []byte, q *proxyCheck, c *token.Claims) (_ []byte, refusedBy *iam.Client, err error) {
+	kib, err := q.headerKiB()
+	if err != nil {
+		return nil, nil, err
+	}
+
+	audience := string(q.query.Peek("audience"))
+	if err := a.checkForwardedAudience(q, c, audience); err != nil {
+		return nil, nil, err
+	}
+	if !q.isSatisfiedByScope(c.Scope) {
+		return nil, nil, iam.Errorf(iam.InsufficientScope, "The token does not have all requested scopes.")
+	}
+	if err := a.checkAddressOfKey(c, q.from); err != nil {
+		return nil, nil, err
+	}
+
+	var onStack [2]*iam.Client
+	apps, err := a.findForwardedApps(onStack[:0], q, c, audience)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for _, app := range apps {
+		if err := a.applyAccessRules(q, c, app); err != nil {
+			return nil, app, err
+		}
+	}
+
+	if dst, err = a.appendAllHeaders(dst, q, c, apps, kib); err != nil {
+		return nil, nil, err
+	}
+
+	for _, app := range apps {
+		a.countUse(app, c, q.now)
+	}
+	return dst, nil, nil
+}
+
 // checkForwardedAudience refuses a token that may be meant for another service. required is "" if the proxy names no
 // audience.
-func (a *API) checkForwardedAudience(x *engine.Exchange, required string) error {
-	c := x.Caller.Claims
+func (a *API) checkForwardedAudience(q *proxyCheck, c *token.Claims, required string) error {
 	if required != "" {
 		if slices.Contains(c.Audience, required) {
 			return nil
@@ -85,15 +117,15 @@ func (a *API) checkForwardedAudience(x *engine.Exchange, required string) error 
 	}
 
 	if client, known := a.View.Client(c.ClientID); known && client.ThirdParty {
-		return a.checkThirdPartyToken(x, client)
+		return a.checkThirdPartyToken(q, c, client)
 	}
 	return nil
 }
 
 // checkThirdPartyToken accepts a third party's token only at an application that is among the client's audiences.
 // Otherwise any third party that people sign in to could use their tokens on the operator's own websites.
-func (a *API) checkThirdPartyToken(x *engine.Exchange, client *iam.Client) error {
-	app, err := a.findNamedApp(x)
+func (a *API) checkThirdPartyToken(q *proxyCheck, c *token.Claims, client *iam.Client) error {
+	app, err := a.findNamedApp(q)
 	if err != nil || app == nil || app.ClientID == client.ClientID {
 		return iam.Errorf(iam.InvalidToken,
 			"The access token belongs to a third-party application, so it could be meant for another service. "+
@@ -102,39 +134,27 @@ func (a *API) checkThirdPartyToken(x *engine.Exchange, client *iam.Client) error
 	}
 
 	// The token alone does not decide, because in Keycloak's format its audiences also follow from the user's roles.
-	c := x.Caller.Claims
 	if !slices.Contains(client.Audiences, app.ClientID) || !slices.Contains(c.Audience, app.ClientID) {
 		return a.OAuth.NotMeantFor(c, app)
 	}
 	return nil
 }
 
-// setIdentityHeaders sets every header, even if it is empty. Some proxies overwrite only the headers that Keystone
-// sends, so a visitor could supply a missing one.
-func setIdentityHeaders(x *engine.Exchange, c *token.Claims) {
-	var onStack [128]byte
-	encodedUsername := claims.AppendPercentEncoded(onStack[:0], c.Username)
-
-	header := &x.HTTP.Response.Header
-	header.Set("X-Auth-Subject", c.Subject)
-	header.Set("X-Auth-Type", c.Type)
-	header.Set("X-Auth-Client-Id", c.ClientID)
-	header.Set("X-Auth-Username", c.Username)
-	header.SetBytesV("X-Auth-Username-Encoded", encodedUsername)
-	header.Set("X-Auth-Scope", claims.NamesHeader(c.Scope))
-	header.Set("X-Auth-Roles", claims.NamesHeader(c.Roles))
-	header.Set("X-Auth-Org-Id", c.Organization.ID)
-	header.Set("X-Auth-Org-Name", c.Organization.Name)
+// isSatisfiedByScope requires all scopes in the query and in the headers, so a visitor who adds a scope gains nothing.
+func (q *proxyCheck) isSatisfiedByScope(held []string) bool {
+	for key, wanted := range q.query.All() {
+		if string(key) == "scope" && !grantsAll(held, wanted) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(q.scopeHeaders, func(wanted []byte) bool { return !grantsAll(held, wanted) })
 }
 
-// requiredScopes returns the scopes in the query and in the header, which is for proxies such as Envoy that cannot add
-// a query. All are required, so a visitor who adds a scope gains nothing.
-func requiredScopes(x *engine.Exchange) (scopes []string) {
-	for _, text := range x.HTTP.QueryArgs().PeekMulti("scope") {
-		scopes = append(scopes, strings.Fields(string(text))...)
+func grantsAll(held []string, wanted []byte) bool {
+	for scope := range bytes.FieldsSeq(wanted) {
+		if !iam.Grants(held, string(scope)) {
+			return false
+		}
 	}
-	for _, text := range x.HTTP.Request.Header.PeekAll("X-Required-Scope") {
-		scopes = append(scopes, strings.Fields(string(text))...)
-	}
-	return scopes
+	return true
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"iter"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -17,34 +18,89 @@ import (
 // verifyBrowser answers the requests that need no token: those for an open path, those with the website's cookie, and
 // those of a browser that must sign in. If answered is false, the engine authenticates the token and calls verify.
 func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
-	if err := dropIgnoredAuthorization(x); err != nil {
+	q := a.readProxyCheck(x)
+	if err := dropIgnoredAuthorization(x, q); err != nil {
 		return true, err
 	}
 
-	mode, err := proxyMode(x)
-	if err != nil {
-		return true, err
+	mode, isValid := q.mode()
+	if !isValid {
+		return true, iam.Errorf(iam.InvalidRequest, `The parameter "mode" must be "forward", "check" or "explain".`)
 	}
 
-	p := a.readProxiedRequest(x, mode)
-	if p == nil {
-		return false, nil
+	app := a.findWebsiteApp(q)
+	browserMayGetAnswer := mode == hosted.ProxyModeForward || mode == hosted.ProxyModeExplain
+	if browserMayGetAnswer {
+		allowOwnOrigin(x, app)
 	}
 
-	found, err := p.FindSite()
-	isOpenPath := found && p.IsOpen() && !overridesPath(x)
-	switch {
-	case isOpenPath:
-		x.Encode(api.Verified{})
-		return true, checkBeforeAllowing(x)
-	case x.PresentsToken(): // a token needs no registered website, and takes precedence over a cookie
-		return false, nil
+	header := &x.HTTP.Request.Header
+	p := q.describeVisit(app)
+	if p != nil {
+		mayRedirect := p.URI != "" && mode != hosted.ProxyModeCheck
+		p.Navigates = mayRedirect && isNavigation(header)
+	}
+
+	switch way, err := q.chooseWayIn(p); {
 	case err != nil:
 		return true, err
-	case !found:
+	case way == byOpenPath:
+		return true, checkBeforeAllowing(x)
+	case way == byToken:
 		return false, nil
 	}
+
+	p.Method = cmp.Or(string(header.Peek("X-Forwarded-Method")), fasthttp.MethodGet)
+	p.Cookies = readCookies(header.Cookies())
+	p.From = x.Origin()
 	return a.verifyCookie(x, p)
+}
+
+// findWebsiteApp returns nil unless the proxy names a host and exactly one known application.
+func (a *API) findWebsiteApp(q *proxyCheck) *iam.Client {
+	named, count := q.namedApplication()
+	if count != 1 || len(q.host) == 0 {
+		return nil
+	}
+
+	app, _ := a.View.Client(string(named))
+	return app
+}
+
+// describeVisit returns the address that the visitor asks for. It returns nil if only a token can decide.
+func (q *proxyCheck) describeVisit(app *iam.Client) *hosted.Proxied {
+	if app == nil || (q.hasToken && len(app.OpenPaths) == 0) {
+		return nil
+	}
+
+	mode, _ := q.mode()
+	return &hosted.Proxied{Mode: mode, App: app, Host: string(q.host), Proto: string(q.proto), URI: string(q.uri)}
+}
+
+// wayIn is what decides whether a request may pass.
+type wayIn uint8
+
+const (
+	byToken wayIn = iota
+	byCookie
+	byOpenPath
+)
+
+// chooseWayIn also finds the site of the visit, which may be nil.
+func (q *proxyCheck) chooseWayIn(p *hosted.Proxied) (wayIn, error) {
+	if p == nil {
+		return byToken, nil
+	}
+
+	switch found, err := p.FindSite(); {
+	case found && p.IsOpen() && !q.overridesPath:
+		return byOpenPath, nil
+	case q.hasToken: // a token needs no registered website, and takes precedence over a cookie
+		return byToken, nil
+	case !found:
+		return byToken, err
+	}
+	return byCookie, nil
 }
 
 // verifyCookie admits a browser that has the website's cookie, or redirects it. A script without the cookie is left
@@ -96,21 +152,6 @@ func (a *API) noteSharedComputer(ctx context.Context, x *engine.Exchange, b iam.
 	}
 }
 
-// proxyMode reads the query parameter mode.
-func proxyMode(x *engine.Exchange) (hosted.ProxyMode, error) {
-	mode := hosted.ProxyMode(x.HTTP.QueryArgs().Peek("mode"))
-	switch mode {
-	case hosted.ProxyModeUnknown, hosted.ProxyModeForward, hosted.ProxyModeCheck, hosted.ProxyModeExplain:
-		return mode, nil
-	}
-	return "", iam.Errorf(iam.InvalidRequest, `The parameter "mode" must be "forward", "check" or "explain".`)
-}
-
-// overridesPath tells whether the website might serve another path than the one that Keystone has checked.
-func overridesPath(x *engine.Exchange) bool {
-	return x.HasPathHeader() || len(x.HTTP.Request.Header.PeekAll("X-Forwarded-Uri")) > 1
-}
-
 // checkBeforeAllowing is the last step of every request that the access rules allow.
 func checkBeforeAllowing(x *engine.Exchange) error {
 	if err := x.CheckIdentityHeaders(); err != nil {
@@ -126,53 +167,10 @@ func checkBeforeAllowing(x *engine.Exchange) error {
 	return nil
 }
 
-// readProxiedRequest returns the visitor's request as the proxy describes it. It returns nil if only a token can
-// decide, for example because the proxy does not name a host and exactly one known application.
-func (a *API) readProxiedRequest(x *engine.Exchange, mode hosted.ProxyMode) *hosted.Proxied {
-	if mode == hosted.ProxyModeUnknown && x.PresentsToken() {
-		return nil
-	}
-
-	named := namedApplications(x)
-	if len(named) != 1 {
-		return nil
-	}
-
-	header := &x.HTTP.Request.Header
-	host := header.Peek("X-Forwarded-Host")
-	app, known := a.View.Client(string(named[0]))
-	if !known || len(host) == 0 {
-		return nil
-	}
-
-	browserMayGetAnswer := mode == hosted.ProxyModeForward || mode == hosted.ProxyModeExplain
-	if browserMayGetAnswer {
-		allowOwnOrigin(x, app)
-	}
-
-	if len(app.OpenPaths) == 0 && x.PresentsToken() {
-		return nil
-	}
-
-	uri := string(header.Peek("X-Forwarded-Uri"))
-	mayRedirect := uri != "" && mode != hosted.ProxyModeCheck
-	return &hosted.Proxied{
-		Mode:      mode,
-		App:       app,
-		Host:      string(host),
-		Proto:     string(header.Peek("X-Forwarded-Proto")),
-		URI:       uri,
-		Method:    cmp.Or(string(header.Peek("X-Forwarded-Method")), fasthttp.MethodGet),
-		Cookies:   readCookies(header),
-		From:      x.Origin(),
-		Navigates: mayRedirect && isNavigation(header),
-	}
-}
-
 // readCookies keeps the first of several cookies with one name. Browsers send the cookie with the longest path first.
-func readCookies(header *fasthttp.RequestHeader) map[string]string {
+func readCookies(all iter.Seq2[[]byte, []byte]) map[string]string {
 	cookies := map[string]string{}
-	for name, value := range header.Cookies() {
+	for name, value := range all {
 		if _, seen := cookies[string(name)]; !seen {
 			cookies[string(name)] = string(value)
 		}

@@ -50,11 +50,16 @@ func (a *API) preflight(x *engine.Exchange) error {
 // page's script could not tell a 401 from a broken network.
 func allowOwnOrigin(x *engine.Exchange, app *iam.Client) (allowed bool) {
 	origin := x.HTTP.Request.Header.Peek(fasthttp.HeaderOrigin)
-	if len(origin) == 0 || !slices.Contains(signin.PageOrigins(app), string(origin)) {
+	if !isOwnOrigin(app, origin) {
 		return false
 	}
 
 	x.HTTP.Response.Header.SetBytesV(fasthttp.HeaderAccessControlAllowOrigin, origin)
 	x.HTTP.Response.Header.Set(fasthttp.HeaderAccessControlAllowCredentials, "true")
 	return true
+}
+
+// isOwnOrigin tells whether an Origin header names one of the application's pages. app may be nil.
+func isOwnOrigin(app *iam.Client, origin []byte) bool {
+	return app != nil && len(origin) > 0 && slices.Contains(signin.PageOrigins(app), string(origin))
 }

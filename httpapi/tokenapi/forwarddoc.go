@@ -19,7 +19,12 @@ func verifyDoc() engine.Doc {
 			"`X-Auth-Type`, `X-Auth-Client-Id`, `X-Auth-Username` in UTF-8, `X-Auth-Username-Encoded` with " +
 			"percent-encoding, `X-Auth-Scope`, `X-Auth-Roles`, `X-Auth-Org-Id` and `X-Auth-Org-Name`. " +
 			"Each custom claim of the protected application is in a header `X-Auth-Claim-NAME`, percent-encoded.\n\n" +
-			"Visitors can't forge these headers. If a request already contains one of them, its value must " +
+			"If a header has no room for all values, its last value is `(truncated)`.\n\n" +
+			"The response has no body if the proxy would not read it, so that the proxy can keep its connection: " +
+			"with `mode=check`, and for a success with `mode=forward`. Without a mode, a success has no body if " +
+			"`X-Forwarded-Host` names a website of the application. A refusal then has a body only if the proxy " +
+			"sends `X-Forwarded-Uri`.\n\n" +
+			"Visitors can't forge the X-Auth headers. If a request already contains one of them, its value must " +
 			"match Keystone's own, or Keystone answers 403. Keystone also refuses lookalike names such as " +
 			"`X_Auth_Roles`.\n\n" +
 			"Browsers can use a cookie instead of a token. For that, give the application a redirect URI such " +
@@ -80,6 +85,12 @@ func verifyParameters() []engine.Parameter {
 				"`open_paths`). And if the application has several hosts, a sign-in covers only the host where it " +
 				"began.\n\n" +
 				"The command `keystone proxy config` writes a proxy configuration that sets this parameter for you.",
+		},
+		{
+			Name:   "header_kib",
+			Schema: engine.Object{{"type", "integer"}, {"minimum", 3}, {"maximum", 16}},
+			Text: "How many KiB the proxy and the website accept in each identity header. The default is 3. " +
+				"A proxy that sends no query can use the header `Keystone-Header-KiB`.",
 		},
 		{
 			Name:   "tokens",

@@ -7,6 +7,8 @@ import (
 	"encoding/base64"
 	"path"
 
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/httpapi/engine"
@@ -124,8 +126,13 @@ func (a *API) keycloakProfile(x *engine.Exchange) error {
 		return engine.NoSuchPath()
 	}
 
-	claims, err := a.OAuth.Userinfo(x.Caller)
+	userinfo, err := a.OAuth.Userinfo(x.Caller)
 	if err != nil {
+		return err
+	}
+
+	var claims map[string]jsontext.Value
+	if err := json.Unmarshal([]byte(userinfo), &claims); err != nil {
 		return err
 	}
 

@@ -1,10 +1,7 @@
 package tokenapi
 
 import (
-	"github.com/go-json-experiment/json"
-
 	"github.com/keystone-auth/keystone/httpapi/engine"
-	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 )
 
@@ -16,7 +13,7 @@ func (a *API) userinfoRoutes() []engine.Route {
 			Handle:      engine.Raw(a.userinfo),
 			Auth:        engine.Bearer,
 			AnyAudience: true,
-			Limit:       engine.LimitAPI,
+			Limit:       engine.LimitAPIOrCheck,
 			NoStore:     true,
 			AnyOrigin:   true,
 			Doc:         aboutUserinfo("userinfo"),
@@ -27,7 +24,7 @@ func (a *API) userinfoRoutes() []engine.Route {
 			Handle:      engine.Raw(a.userinfo),
 			Auth:        engine.Bearer,
 			AnyAudience: true,
-			Limit:       engine.LimitAPI,
+			Limit:       engine.LimitAPIOrCheck,
 			Body:        engine.BodyForm,
 			FormToken:   true,
 			NoStore:     true,
@@ -48,11 +45,7 @@ func (a *API) userinfo(x *engine.Exchange) error {
 		return err
 	}
 
-	body, err := json.Marshal(claims, json.Deterministic(true))
-	if err != nil {
-		return iam.Errorf(iam.InternalError, "The claims cannot be encoded as JSON.")
-	}
-
-	x.Send(body)
+	x.HTTP.SetContentType(engine.ContentJSON)
+	x.HTTP.SetBodyString(claims)
 	return nil
 }

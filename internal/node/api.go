@@ -200,6 +200,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	n.offerRADIUS()
 	n.offerSecretUses()
 	n.offerProviderVerdicts()
+	n.offerCutHeaders()
 	n.leadKeyReplacement(api, samlKeys)
 	n.connectCompaction()
 	n.connectSelfCheck(&api)

@@ -3,46 +3,73 @@ package claims
 import (
 	"fmt"
 	"net/textproto"
-	"strings"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// MaxHeader bounds the bytes of an identity header, because proxies refuse a response whose headers are too large.
-const MaxHeader = 3 << 10
+// The sizes of an identity header's value, in KiB. A proxy refuses a response whose headers are too large for it, so it
+// gets more than DefaultHeaderKiB only if it asks for that.
+const (
+	DefaultHeaderKiB = 3
+	MaxHeaderKiB     = 16
+)
 
-// NamesHeader joins roles or scopes with spaces, and leaves out those that exceed MaxHeader.
-func NamesHeader(names []string) string { return strings.Join(names[:fittingNames(names)], " ") }
+// Truncated is the last value of a header that has no room for all values. A header of its own would not do, because a
+// proxy passes on only the headers that its configuration lists.
+const Truncated = "(truncated)"
 
-func fittingNames(names []string) int {
-	length := 0
-	for i, name := range names {
-		if length += len(name) + 1; length > MaxHeader {
-			return i
-		}
+// AppendNames appends roles or scopes, separated by spaces. It also returns how many of them fit into so many KiB.
+func AppendNames(dst []byte, names []string, kib int) (_ []byte, fitting int) {
+	return appendFitting(dst, names, kib, false)
+}
+
+// AppendHeaderLines appends a header line for each claim of a client, even if the claim has no value. Some proxies
+// overwrite only the headers that Keystone sends, so a visitor could supply a missing one.
+func AppendHeaderLines(dst []byte, client *iam.Client, mapped map[string]any, kib int) (_ []byte, isCut bool) {
+	for _, claim := range client.Claims {
+		values := Texts(mapped[claim.Name])
+		dst = append(dst, textproto.CanonicalMIMEHeaderKey(claim.Header())+": "...)
+
+		var fitting int
+		dst, fitting = appendFitting(dst, values, kib, true)
+		dst = append(dst, "\r\n"...)
+		isCut = isCut || fitting < len(values)
 	}
-	return len(names)
+	return dst, isCut
 }
 
-// ValuesHeader joins the percent-encoded values of a claim with commas, and leaves out those that exceed MaxHeader.
-func ValuesHeader(values []string) string {
-	header, _ := encodeFittingValues(values)
-	return string(header)
-}
+// appendFitting appends the values, or else those that leave room for Truncated. The values of a claim are
+// percent-encoded and separated by commas.
+func appendFitting(dst []byte, values []string, kib int, ofClaim bool) (_ []byte, fitting int) {
+	separator, appendValue := byte(' '), AppendHeaderText
+	if ofClaim {
+		separator, appendValue = ',', AppendPercentEncoded
+	}
 
-func encodeFittingValues(values []string) (header []byte, count int) {
+	limit := len(dst) + kib<<10
+	placeOfMark := len(dst)
 	for i, value := range values {
-		longer := header
 		if i > 0 {
-			longer = append(longer, ',')
+			dst = append(dst, separator)
 		}
-		if longer = AppendPercentEncoded(longer, value); len(longer) > MaxHeader {
-			return header, i
+		if len(dst)+len(Truncated) <= limit {
+			placeOfMark = len(dst)
+			fitting = i
 		}
 
-		header = longer
+		if dst = appendValue(dst, value); len(dst) > limit {
+			return append(dst[:placeOfMark], Truncated...), fitting
+		}
 	}
-	return header, len(values)
+	return dst, len(values)
+}
+
+// AppendHeaderText replaces control characters with spaces, so that no text can end its header.
+func AppendHeaderText(dst []byte, text string) []byte {
+	for i := range len(text) {
+		dst = append(dst, max(text[i], ' '))
+	}
+	return dst
 }
 
 // AppendPercentEncoded encodes commas, percent signs and all bytes that are not printable ASCII.
@@ -58,24 +85,29 @@ func AppendPercentEncoded(dst []byte, value string) []byte {
 	return dst
 }
 
-// DescribeCutHeaders returns a warning for each identity header that has no room for all of its values.
+// DescribeCutHeaders returns a warning for each identity header that may have no room for all of its values.
 func DescribeCutHeaders(client *iam.Client, roles, scope []string, mapped map[string]any) (warnings []string) {
-	check := func(header string, values []string, fitting int) {
+	check := func(header string, values []string, ofClaim bool) {
+		kib, where := MaxHeaderKiB, "Behind a proxy"
+		_, fitting := appendFitting(nil, values, kib, ofClaim)
+		if fitting == len(values) {
+			kib, where = DefaultHeaderKiB, "Behind a proxy whose configuration lacks header_kib"
+			_, fitting = appendFitting(nil, values, kib, ofClaim)
+		}
 		if fitting == len(values) {
 			return
 		}
+
 		warnings = append(warnings, fmt.Sprintf(
-			"Behind a proxy, the header %s has only %d of %d values, because it is limited to %d bytes. "+
-				"The values from %.100q on are left out. Keystone's own access rules still use all of them.",
-			textproto.CanonicalMIMEHeaderKey(header), fitting, len(values), MaxHeader, values[fitting]))
+			"%s, the header %s has only %d of %d values, because it is limited to %d KiB. "+
+				"The values from %.100q on are replaced with %s. Keystone's own access rules still use all of them.",
+			where, textproto.CanonicalMIMEHeaderKey(header), fitting, len(values), kib, values[fitting], Truncated))
 	}
 
-	check("X-Auth-Roles", roles, fittingNames(roles))
-	check("X-Auth-Scope", scope, fittingNames(scope))
+	check("X-Auth-Roles", roles, false)
+	check("X-Auth-Scope", scope, false)
 	for _, claim := range client.Claims {
-		values := Texts(mapped[claim.Name])
-		_, fitting := encodeFittingValues(values)
-		check(claim.Header(), values, fitting)
+		check(claim.Header(), Texts(mapped[claim.Name]), true)
 	}
 	return warnings
 }

@@ -26,3 +26,25 @@ func TestEachCutHeaderIsDescribed(t *testing.T) {
 		}
 	}
 }
+
+func TestCutHeaderSaysSoWithinItsLimit(t *testing.T) {
+	const limit = claims.DefaultHeaderKiB << 10
+	long := func(bytes int) string { return strings.Repeat("x", bytes) }
+	mark := len(claims.Truncated)
+
+	for name, c := range map[string]struct {
+		names []string
+		want  string
+	}{
+		"exactly full":         {[]string{"a", long(limit - 2)}, "a " + long(limit-2)},
+		"one byte more":        {[]string{"a", long(limit - 1), "b"}, "a (truncated)"},
+		"a single long name":   {[]string{long(limit + 1)}, "(truncated)"},
+		"room for the mark":    {[]string{long(limit - mark - 1), long(20)}, long(limit-mark-1) + " (truncated)"},
+		"no room for the mark": {[]string{"a", long(limit - mark - 2), long(20)}, "a (truncated)"},
+		"a line break":         {[]string{"a\r\nb"}, "a  b"},
+	} {
+		if got, _ := claims.AppendNames([]byte("Name: "), c.names, claims.DefaultHeaderKiB); string(got) != "Name: "+c.want {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}

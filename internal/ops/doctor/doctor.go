@@ -95,6 +95,8 @@ type Local struct {
 	// RefusingProviders names the identity providers that refused Keystone's client ID or secret when it was last sent.
 	// It asks all nodes, and may be nil.
 	RefusingProviders func() []string
+	// CutHeaders names the clients whose identity headers were recently cut. It asks all nodes, and may be nil.
+	CutHeaders func() []string
 
 	// What recent requests say about proxies; see engine.ProxySigns.
 	UntrustedProxies, Relays []string
@@ -146,6 +148,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkRADIUS(d.View.RADIUSClients())
 	e.checkOutdatedSecrets()
 	e.checkProviderSecrets()
+	e.checkCutHeaders()
 	e.checkMetricsAccess()
 	e.checkListeners(len(d.View.RADIUSClients()) > 0)
 	kept := e.askSafekeeping()

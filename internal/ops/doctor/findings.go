@@ -113,6 +113,7 @@ var criticalTexts = []text{
 }
 
 var warningTexts = []text{
+	headerTruncatedText,
 	sharedKeyPublishedText,
 	stolenInUseText, secretChangeUnfinishedText, clocksDriftText,
 	serviceKeysEndingText, clientCertificatesEndingText, appCertificatesEndingText, appCertificatesOrphanedText, workloadTrustEndingText, lastAdminEndingText,

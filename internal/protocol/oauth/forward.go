@@ -2,36 +2,29 @@ package oauth
 
 import (
 	"github.com/keystone-auth/keystone/internal/access"
-	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
 
 // AdmitForwarded applies the access rules of an application behind a proxy to a valid token, which may have been
-// issued through another client. It returns the application's mapped claims.
-func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[string]any, err error) {
+// issued through another client.
+func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) error {
 	if err := checkForwardedToken(c, app); err != nil {
-		return nil, err
+		return err
 	}
 	if !isMeantFor(c, app) {
-		return nil, s.NotMeantFor(c, app)
+		return s.NotMeantFor(c, app)
 	}
-	if !dependsOnUser(c, app) {
-		return nil, nil
-	}
-
-	// The view has neither the mapped claims nor the reason for a refusal.
-	if len(app.Claims) == 0 && s.View.Admits(app, c, s.Now()) {
-		return nil, nil
+	if !dependsOnUser(c, app) || s.View.Admits(app, c, s.Now()) {
+		return nil
 	}
 
-	err = s.State.Read(func(r *store.Reader) (err error) {
+	// The view does not know the reason for a refusal.
+	return s.State.Read(func(r *store.Reader) error {
 		r.ShareRows()
-		mapped, err = s.admitForwardedUser(r, c, app)
-		return err
+		return s.admitForwardedUser(r, c, app)
 	})
-	return mapped, err
 }
 
 // AdmitsKnown tells whether AdmitForwarded is sure to succeed, without reading the store. False is not a refusal.
@@ -61,36 +54,24 @@ func checkForwardedToken(c *token.Claims, app *iam.Client) error {
 	return nil
 }
 
-// dependsOnUser tells whether the application has rules or claims that remain to be applied to the token's user.
+// dependsOnUser tells whether the application has rules that remain to be applied to the token's user. A token is valid
+// only while its own client admits the user.
 func dependsOnUser(c *token.Claims, app *iam.Client) bool {
-	switch {
-	case c.Type == token.TypeService:
-		return false
-	case c.ClientID == app.ClientID: // a token is valid only while its own client admits the user
-		return len(app.Claims) > 0
-	}
-	return app.HasAccessRules() || c.Outsider
+	return c.Type != token.TypeService && c.ClientID != app.ClientID && (app.HasAccessRules() || c.Outsider)
 }
 
 // admitForwardedUser is the part of AdmitForwarded that reads the store.
-func (s *Service) admitForwardedUser(r *store.Reader, c *token.Claims, app *iam.Client) (map[string]any, error) {
+func (s *Service) admitForwardedUser(r *store.Reader, c *token.Claims, app *iam.Client) error {
 	id, _ := iam.ParseID(c.Subject) // the token is valid, so its subject is a user's ID
 	user, exists := r.User(id)
 	if !exists {
-		return nil, access.UnknownUser.Refusal(user)
+		return access.UnknownUser.Refusal(user)
 	}
 
-	if c.ClientID != app.ClientID {
-		if decision := s.admitDelegated(r, user, app, c); decision != access.Admitted {
-			return nil, iam.Errorf(iam.Forbidden, "%s", explainForwardRefusal(decision)).Because(iam.Cause(decision))
-		}
+	if decision := s.admitDelegated(r, user, app, c); decision != access.Admitted {
+		return iam.Errorf(iam.Forbidden, "%s", explainForwardRefusal(decision)).Because(iam.Cause(decision))
 	}
-
-	if len(app.Claims) == 0 {
-		return nil, nil
-	}
-	subject := access.Resolve(r, user)
-	return claims.Mapped(r, &subject, app), nil
+	return nil
 }
 
 func explainForwardRefusal(decision access.Decision) string {

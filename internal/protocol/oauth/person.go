@@ -10,7 +10,6 @@ import (
 	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -91,37 +90,6 @@ func (s *Service) signIDToken(ctx context.Context, a authorization, accessToken 
 	return s.View.Keys().SignClaims(token.IDToken, values, algorithm, s.Now())
 }
 
-// Userinfo returns the claims about the user that the caller's access token allows (OpenID Connect Core §5.3). They
-// are read from the current state, so a changed email address shows at once.
-func (s *Service) Userinfo(c Caller) (map[string]any, error) {
-	user, ok := c.User()
-	if !ok {
-		return nil, iam.Errorf(iam.InvalidToken, "The access token does not belong to a user.")
-	}
-	if !slices.Contains(c.Claims.Scope, iam.ScopeOpenID) {
-		return nil, iam.Errorf(iam.InsufficientScope, "The access token was issued without the scope openid.")
-	}
-
-	session, _, err := state.Get(s.State, func(r *store.Reader) (iam.Session, bool) {
-		return r.Session(c.Claims.SessionID)
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	client, _ := s.View.Client(c.Claims.ClientID)
-	release := claims.Release{Client: client, Scope: c.Claims.Scope, Named: session.UserinfoClaims}
-	values, err := s.claimsAbout(claims.Userinfo, user, release)
-	if err != nil {
-		return nil, iam.Errorf(iam.InvalidToken, "The access token is not valid: its user no longer exists.")
-	}
-
-	if c.Claims.Provider != "" {
-		values[iam.ProviderClaim] = c.Claims.Provider
-	}
-	return values, nil
-}
-
 // Grantable returns the scopes in want that the user can currently grant to the client. If there are none, it returns
 // an *iam.Error with the code InvalidScope.
 func (s *Service) Grantable(client *iam.Client, user iam.ID, want []string) (scope []string, err error) {
@@ -130,16 +98,6 @@ func (s *Service) Grantable(client *iam.Client, user iam.ID, want []string) (sco
 		return err
 	})
 	return scope, err
-}
-
-// claimsAbout returns the user's claims that release allows, by name.
-func (s *Service) claimsAbout(to claims.Destination, user iam.ID, release claims.Release) (map[string]any, error) {
-	var values map[string]any
-	err := s.withSubject(user, func(r *store.Reader, subject *access.Subject) error {
-		values = claims.For(to, r, subject, release).ByName
-		return nil
-	})
-	return values, err
 }
 
 // withSubject resolves a user and calls fn in the same read transaction.

@@ -66,6 +66,7 @@ type Service struct {
 	ClientRoots *x509.CertPool
 
 	certificates sync.Map // from the id of a client to an *x509.Certificate; see noteCertificate
+	cutHeaders   sync.Map // from a client_id to an iam.Time; see NoteCutHeader
 
 	makeKey   wait.Lock          // held while a key for one algorithm is made
 	proxyUses singleflight.Group // by session: see noteProxyUse

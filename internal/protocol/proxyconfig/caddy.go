@@ -72,7 +72,8 @@ func (w *writer) caddyNodes() {
 	transport http {
 		dial_timeout 1s
 		# Shorter than the two minutes after which Keystone closes an idle connection.
-		keepalive 90s`)
+		keepalive 90s
+		keepalive_idle_conns_per_host {{idle}}`)
 	w.writeIf(w.NodesTLS(), `
 		tls
 		tls_server_name {{keystoneName}}`)
@@ -144,7 +145,7 @@ func (w *writer) caddyWebsite(s *site) {
 			request_header Upgrade .+ websocket
 			forward_auth {
 				import {{name}}
-				uri /api/v1/auth/verify?application={{client}}&mode=forward{{tokens}}
+				uri /api/v1/auth/verify?application={{client}}&mode=forward{{options}}
 				header_up X-Forwarded-Proto {{scheme}}
 				header_up X-Forwarded-Host {{host}}
 				copy_headers {{headers}} X-Keystone-Cache-Control

@@ -170,7 +170,7 @@ func (w *writer) envoyFilters() {
                         path_prefix: /api/v1/auth/verify
                         server_uri: {uri: "{{firstNode}}", cluster: {{name}}, timeout: 10s}
                         authorization_request:
-                          headers_to_add: [{key: x-required-application, value: "{{client}}"}]
+                          headers_to_add: [{key: x-required-application, value: "{{client}}"}, {key: keystone-header-kib, value: "{{headerKiB}}"}]
                         authorization_response:
                           allowed_upstream_headers:
                             patterns: [{prefix: x-auth-}]`)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/ops/authority"
 )
 
@@ -58,7 +59,7 @@ upstream {{name}} {`)
 	w.writeEach(hostPorts(backups), `
     server {{each}} max_fails=0 backup;`)
 	w.write(`
-    keepalive 64;
+    keepalive {{idle}};
 }`)
 }
 
@@ -200,7 +201,7 @@ func (w *writer) nginxChecks(s *site) {
     # Asks Keystone whether the request may pass. If not, the location @keystone-{{id}} below answers the visitor.
     location = /_keystone/{{id}} {
         internal;
-        proxy_pass {{nodes}}/api/v1/auth/verify?application={{client}}&mode=check{{tokens}};`)
+        proxy_pass {{nodes}}/api/v1/auth/verify?application={{client}}&mode=check{{options}};`)
 	w.nginxOriginalRequest(s)
 	w.write(`
     }
@@ -208,7 +209,7 @@ func (w *writer) nginxChecks(s *site) {
     # If Keystone does not let a request pass, this location redirects the visitor or explains the refusal.
     # To require a scope, add &scope=NAME in two places: after mode=check above, and after mode=explain below.
     location @keystone-{{id}} {
-        rewrite ^ /api/v1/auth/verify?application={{client}}&mode=explain{{tokens}}? break;
+        rewrite ^ /api/v1/auth/verify?application={{client}}&mode=explain{{options}}? break;
         proxy_pass {{nodes}};
         proxy_method GET;`)
 	w.nginxOriginalRequest(s)
@@ -244,7 +245,10 @@ func (w *writer) nginxOriginalRequest(s *site) {
 	w.writeEach(s.Headers, `
         proxy_set_header {{each}} "";`)
 
-	w.set("buffer", strconv.Itoa(4*len(s.Headers))+"k") // each header of Keystone's answer can have 3 KiB
+	// Only the roles, the scopes and the claims can be long. Each gets another KiB for its name.
+	const otherHeadersKiB = 8
+	longHeaders := 2 + len(s.Headers) - len(identityHeaders)
+	w.set("buffer", strconv.Itoa(longHeaders*(claims.MaxHeaderKiB+1)+otherHeadersKiB)+"k")
 	w.write(`
         proxy_buffer_size {{buffer}};
         proxy_buffers 4 {{buffer}};`)

@@ -181,7 +181,7 @@ func (w *writer) traefikMiddlewares() {
 		w.write(`
     {{id}}-sign-in:
       forwardAuth:
-        address: http://{{verify}}/api/v1/auth/verify?application={{client}}&mode=forward{{tokens}}
+        address: http://{{verify}}/api/v1/auth/verify?application={{client}}&mode=forward{{options}}
         # trustForwardHeader preserves the visitor's IP address if Traefik is behind a tunnel or CDN.
         # This option is safe only if the middleware {{id}}-clean, defined above, runs first.
         trustForwardHeader: true
@@ -200,6 +200,7 @@ func (w *writer) traefikServices() {
 
   serversTransports:
     {{name}}:
+      maxIdleConnsPerHost: {{idle}}
       forwardingTimeouts: {dialTimeout: 1s}`)
 	w.writeIf(w.NodesTLS(), `
       serverName: {{keystoneName}}`)

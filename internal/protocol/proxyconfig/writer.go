@@ -3,8 +3,15 @@ package proxyconfig
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/access/claims"
 )
+
+// idleConnections is how many unused connections a proxy keeps to the nodes. If it has more visitors at once, it opens
+// new ones, whose TLS handshakes cost far more than the checks. Caddy and Traefik would keep two.
+const idleConnections = 256
 
 // writer builds a file from blocks of text with {{placeholders}}. Each block begins with a line break.
 type writer struct {
@@ -18,6 +25,7 @@ var placeholder = regexp.MustCompile(`\{\{\w+\}\}`)
 func newWriter(p *plan) *writer {
 	w := &writer{plan: p, values: map[string]string{}}
 	w.set("name", p.Name, "keystoneName", p.Keystone.Name, "keystoneHost", p.Keystone.Host(), "keystonePath", p.Keystone.Path)
+	w.set("idle", strconv.Itoa(idleConnections), "headerKiB", strconv.Itoa(claims.MaxHeaderKiB))
 	return w
 }
 
@@ -36,10 +44,11 @@ func (w *writer) setSite(s *site) {
 	w.set("id", s.ID, "client", s.ClientID, "scheme", s.Scheme, "host", s.Host(), "path", s.Path, "upstream", s.Upstream.Origin(),
 		"anyOrigin", "("+strings.Join(origins, "|")+")")
 
-	w.set("tokens", "")
+	options := "&header_kib=" + strconv.Itoa(claims.MaxHeaderKiB)
 	if s.OwnTokens {
-		w.set("tokens", "&tokens=ignore")
+		options += "&tokens=ignore"
 	}
+	w.set("options", options)
 }
 
 func (w *writer) write(block string) {

@@ -27,7 +27,7 @@ type remembered struct {
 	revoked    bool   // found to be dead at the stamp
 	derived    bool   // exchanged from another token, and revoked together with it
 	shared     bool   // a kind, whose text is only a digest: see kinds.go
-	cookie     bool   // a website's cookie, whose text is only a digest: see cookies.go
+	cookie     bool   // a website's cookie, whose text is only a digest, or a Release: see cookies.go
 	outsider   bool   // as in the claims, which most look-ups don't read
 	stamp      uint64 // all of this is valid until the stamp changes: see rights
 	issued     int64
@@ -77,6 +77,10 @@ func (t *remembered) settle(m *memory) {
 // size estimates how many bytes a token takes, including the allocator's rounding. Shared details count in full,
 // because the token may be the last to hold them.
 func (t *remembered) size() int64 {
+	if t.details == nil { // the text of a Release
+		return int64(128 + allocated(len(t.text)))
+	}
+
 	const itself, source = 808, 128 // both structs and their short strings; a token.Source with its strings
 	d, c := t.details, &t.details.claims
 	bytes := itself + allocated(len(t.text)) + len(c.Issuer) + len(c.Username) + len(c.Email) + len(c.Mapped) + source*cap(c.Sources)

@@ -19,7 +19,7 @@ const (
 	genuineShare = 8
 	// An extra Bytes/seenShare records the IDs of users' tokens: a million by default.
 	seenShare = 16
-	// An extra Bytes/cookieShare holds the cookies of websites.
+	// An extra Bytes/cookieShare holds the cookies of websites, and the texts of releases.go.
 	cookieShare = 4
 	// Bytes/recentShare of the cache holds whole tokens of known kinds, up to maxRecent.
 	recentShare = 8

@@ -1,22 +1,21 @@
 package proxies_test
 
 import (
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/test/need"
+	"github.com/keystone-auth/keystone/internal/test/testproxy"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // forEachProxy runs a test for nginx, Caddy and Traefik side by side.
 func forEachProxy(t *testing.T, test func(t *testing.T, proxy string)) {
 	t.Parallel()
-	for _, proxy := range []string{"nginx", "caddy", "traefik"} {
+	for _, proxy := range testproxy.Names {
 		t.Run(proxy, func(t *testing.T) {
 			need.Program(t, proxy)
 			t.Parallel()
@@ -28,10 +27,12 @@ func forEachProxy(t *testing.T, test func(t *testing.T, proxy string)) {
 // startProgram runs a server until the test ends, and shows its output if the test fails.
 func startProgram(t *testing.T, address, name string, args ...string) {
 	t.Helper()
-	folder := t.TempDir()
-	output := must(os.Create(filepath.Join(folder, "output")))(t)
-	process := exec.Command(need.Program(t, name), args...)
-	process.Env = append(os.Environ(), "XDG_DATA_HOME="+folder, "XDG_CONFIG_HOME="+folder)
+	startCommand(t, address, name, exec.Command(need.Program(t, name), args...))
+}
+
+func startCommand(t *testing.T, address, name string, process *exec.Cmd) {
+	t.Helper()
+	output := must(os.Create(filepath.Join(t.TempDir(), "output")))(t)
 	process.Stdout, process.Stderr = output, output
 	if err := process.Start(); err != nil {
 		t.Fatal(err)
@@ -67,37 +68,8 @@ func startProgram(t *testing.T, address, name string, args ...string) {
 	})
 }
 
-// entryPoint finds the static configuration that the file for Traefik asks for.
-var entryPoint = regexp.MustCompile(`--entryPoints\.\S+`)
-
-// startProxy runs a proxy with these files as they are. It has no admin endpoint, and calls nobody outside.
+// startProxy runs a proxy with these files as they are.
 func startProxy(t *testing.T, proxy, address string, files ...string) {
 	t.Helper()
-	folder, included := t.TempDir(), t.TempDir()
-	write := func(path, text string) string {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
-
-	args := []string{"--global.checkNewVersion=false", "--global.sendAnonymousUsage=false", "--providers.file.directory=" + included}
-	for i, text := range files {
-		write(filepath.Join(included, fmt.Sprint(i, ".yaml")), text) // only Traefik looks at the name
-		args = append(args, entryPoint.FindAllString(text, -1)...)
-	}
-
-	switch proxy {
-	case "nginx":
-		text := "daemon off;\nmaster_process off;\npid " + folder + "/pid;\nerror_log stderr;\nevents {}\nhttp {\naccess_log off;\nroot " + folder + ";\n"
-		for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
-			text += kind + "_temp_path " + folder + ";\n"
-		}
-		args = []string{"-e", "stderr", "-c", write(filepath.Join(folder, "nginx.conf"), text+"include "+included+"/*;\n}\n")}
-	case "caddy":
-		text := "{\nadmin off\nauto_https off\nocsp_stapling off\ndefault_bind 127.0.0.1\nservers {\nprotocols h1 h2\n}\n}\nimport " + included + "/*\n"
-		args = []string{"run", "--adapter", "caddyfile", "--config", write(filepath.Join(folder, "Caddyfile"), text)}
-	}
-
-	startProgram(t, address, proxy, args...)
+	startCommand(t, address, proxy, testproxy.Command(t, proxy, files...))
 }

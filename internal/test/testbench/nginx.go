@@ -3,14 +3,13 @@ package testbench
 import (
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testport"
 	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testproxy"
 )
 
 // StartNginx runs nginx with the file that the cluster generates, and returns its URL, which becomes the cluster's public URL.
@@ -29,14 +28,7 @@ func (c *Cluster) StartNginx() string {
 	generated, err := operator.ProxyConfig(b.Context(), options)
 	Check(b, err)
 
-	folder := b.TempDir()
-	text := "daemon off;\nmaster_process off;\npid " + folder + "/pid;\nerror_log stderr;\nevents {}\nhttp {\naccess_log off;\n"
-	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
-		text += kind + "_temp_path " + folder + ";\n"
-	}
-	file := filepath.Join(folder, "nginx.conf")
-	Check(b, os.WriteFile(file, []byte(text+generated.Text+"}\n"), 0o600))
-	nginx := testprocess.Start(b, exec.Command(need.Program(b, "nginx"), "-e", "stderr", "-c", file))
+	nginx := testprocess.Start(b, testproxy.Command(b, "nginx", generated.Text))
 	b.Cleanup(nginx.Kill)
 	visitor, err := client.NewTrusting(url, c.Roots)
 	Check(b, err)

@@ -1,0 +1,63 @@
+package oauth
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/access/claims"
+	"github.com/keystone-auth/keystone/internal/crypto/token"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state/view"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// ClaimHeaders returns the header lines of an application's mapped claims, for a caller whom it admits. Each header has
+// room for so many KiB. known is false if that requires reading the store, and mayWait is false.
+func (s *Service) ClaimHeaders(
+	c *token.Claims, app *iam.Client, kib int, now iam.Time, mayWait bool,
+) (lines string, known bool, err error) {
+	if len(app.Claims) == 0 {
+		return "", true, nil
+	}
+
+	user, isPerson := Caller{Claims: c}.User()
+	if !isPerson {
+		empty, _ := claims.AppendHeaderLines(nil, app, nil, kib)
+		return string(empty), true, nil
+	}
+
+	release := view.Release{User: user, Client: app, Form: "headers " + strconv.Itoa(kib)}
+	if !mayWait {
+		lines, known = s.View.KnownRelease(release, now)
+		return lines, known, nil
+	}
+
+	lines, err = s.View.ReadRelease(release, now, func(r *store.Reader, subject *access.Subject) ([]byte, bool) {
+		text, isCut := claims.AppendHeaderLines(nil, app, claims.Mapped(r, subject, app), kib)
+		if isCut {
+			s.NoteCutHeader(app.ClientID, now)
+		}
+		return text, true
+	})
+	return lines, true, err
+}
+
+// cutHeadersKept is how long a cut header is reported.
+const cutHeadersKept = 24 * time.Hour
+
+// NoteCutHeader records that an identity header for a client had no room for all values.
+func (s *Service) NoteCutHeader(clientID string, now iam.Time) { s.cutHeaders.Store(clientID, now) }
+
+// ClientsWithCutHeaders returns the clients for which this node has cut an identity header in the last day.
+func (s *Service) ClientsWithCutHeaders() (clientIDs []string) {
+	for key, at := range s.cutHeaders.Range {
+		clientID := key.(string)
+		if _, exists := s.View.Client(clientID); exists && s.Now().Sub(at.(iam.Time)) < cutHeadersKept {
+			clientIDs = append(clientIDs, clientID)
+		} else {
+			s.cutHeaders.CompareAndDelete(key, at)
+		}
+	}
+	return clientIDs
+}
