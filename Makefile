@@ -334,7 +334,7 @@ bench-callers: build need-node ## Measure token checks under a cache lease in ea
 	$(call BENCH_ROWS,callers)
 
 bench-tokens: build need-postgres ## Measure how three nodes issue and check the tokens of 100,000 people
-	@$(NEED) strace
+	@$(NEED) caddy nginx strace traefik
 	$(call BENCH_ROWS,tokens)
 
 bench-costs: build ## Time every route and the heavy commands with 5,000 and 50,000 people; BENCH_ARGS="-people 5000 -only REGEXP" is a small run

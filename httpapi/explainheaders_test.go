@@ -31,7 +31,7 @@ func TestExplanationShowsWhereAHeaderIsCut(t *testing.T) {
 	visit.AddCookie(siteCookie(browser, wikiPage))
 	page := httptest.NewRecorder()
 	s.proxy("")(page, visit)
-	sent := strings.Count(page.Body.String(), ",") + 1
+	sent := strings.Count(page.Body.String(), ",") // the last value is the mark
 
 	want := fmt.Sprintf("X-Auth-Claim-Desk has only %d of %d values", sent, groups)
 	if said := explain(); !strings.Contains(said, want) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -34,6 +35,8 @@ func TestForwardAuthenticationSharesRows(t *testing.T) {
 		must(t, err)
 		must(t, s.store.Flush()) // which begins a new state
 		decodedRows := func() uint64 {
+			s.server.View.Commit([]store.Change{{Row: iam.Sweep{}}}) // outdates the cached cookies and claims
+
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 

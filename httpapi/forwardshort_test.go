@@ -3,10 +3,13 @@ package httpapi_test
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/httpapi"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 )
 
@@ -63,7 +66,10 @@ func TestOnlyProxiesThatReadABodyGetOne(t *testing.T) {
 
 // TestCachedClaimsFollowChanges makes each change while the old values are cached.
 func TestCachedClaimsFollowChanges(t *testing.T) {
-	s := newShortStack(t, false)
+	var later atomic.Int64
+	s := newShortStack(t, false, func(c *httpapi.Config) {
+		c.OAuth.Now = func() iam.Time { return iam.Now().Add(time.Duration(later.Load())) }
+	})
 	cookie := "Cookie: " + siteCookie(s.behindProxy(), wikiPage).String()
 	s.operate(post("/admin/groups", `{"name":"Team"}`))
 	s.operate(post("/admin/groups", `{"name":"Office"}`))
@@ -88,15 +94,17 @@ func TestCachedClaimsFollowChanges(t *testing.T) {
 		{"/admin/users/alice", `{"groups":["Team"]}`, "Team"},
 		{"/admin/groups/Team", `{"parents":["Office"]}`, "Office,Team"},
 		{"/admin/groups/Office", `{"name":"Bureau"}`, "Bureau,Team"},
-		{"/admin/users/alice", `{"group_ends":{"Team":"` + end + `"}}`, "Bureau,Team"},
+		{"/admin/clients/wiki", `{"allowed_roles":[],"claims":{"desk":{"from":"roles"}}}`, "staff,user"},
+		{"/admin/users/alice", `{"role_ends":{"staff":"` + end + `"}}`, "staff,user"},
 	} {
 		s.operate(patch(c.path, c.change))
 		expect(c.change, c.want)
 	}
 
-	// Nothing is written when a membership ends. Only the short path's clock moves, so it must pass the request on.
+	// Nothing is written when a membership ends.
 	s.late.Store(int64(time.Minute))
-	s.agree("after the membership", requests[1], false)
+	later.Store(int64(time.Minute))
+	expect("the membership", "user")
 }
 
 func TestHeaderHasTheSizeThatTheProxyAsksFor(t *testing.T) {

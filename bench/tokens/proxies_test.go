@@ -34,6 +34,7 @@ func BenchmarkRealProxies(b *testing.B) {
 		b.Run(proxy, func(b *testing.B) {
 			visits := c.visitsThrough(b, proxy, c.FillCookies(people, website)) // an older cookie would cause a write
 			row := costRow(0, "proxy-"+proxy, "a cookie's check through "+proxyTitles[proxy], plainCheck)
+			row.AtLeast = true // it has no target
 			testbench.CompareCosts(b, row, visits, c.warmChecks(b, tokens))
 		})
 	}

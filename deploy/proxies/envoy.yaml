@@ -67,7 +67,7 @@ static_resources:
                         path_prefix: /api/v1/auth/verify
                         server_uri: {uri: "http://10.0.0.7:8000", cluster: keystone, timeout: 10s}
                         authorization_request:
-                          headers_to_add: [{key: x-required-application, value: "app"}]
+                          headers_to_add: [{key: x-required-application, value: "app"}, {key: keystone-header-kib, value: "16"}]
                         authorization_response:
                           allowed_upstream_headers:
                             patterns: [{prefix: x-auth-}]

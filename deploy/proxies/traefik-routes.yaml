@@ -79,7 +79,7 @@ http:
           X-Auth-Claim-Mail: ""
     app-1-sign-in:
       forwardAuth:
-        address: http://127.0.0.1:8001/api/v1/auth/verify?application=app&mode=forward
+        address: http://127.0.0.1:8001/api/v1/auth/verify?application=app&mode=forward&header_kib=16
         # trustForwardHeader preserves the visitor's IP address if Traefik is behind a tunnel or CDN.
         # This option is safe only if the middleware app-1-clean, defined above, runs first.
         trustForwardHeader: true
@@ -87,6 +87,7 @@ http:
 
   serversTransports:
     keystone:
+      maxIdleConnsPerHost: 256
       forwardingTimeouts: {dialTimeout: 1s}
 
   services:
