@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -52,6 +53,19 @@ func SomeMembers(ctx context.Context, folder string, users, active int, group, c
 
 	err = f.each(ctx, min(users, active), addCredential)
 	return f.credentials, err
+}
+
+// GrantOpenID makes all sessions those of OpenID Connect, with the scopes for a profile and an email address.
+func GrantOpenID(s *store.Store) error {
+	_, err := s.Update(func(tx *store.Tx) error {
+		for _, session := range tx.Sessions(iam.ID{}, math.MaxInt32) {
+			session.Scope = []string{iam.ScopeEmail, iam.ScopeOpenID, iam.ScopeProfile}
+			session.Standard = true
+			tx.PutSession(session)
+		}
+		return nil
+	})
+	return err
 }
 
 // markOriginsAdopted sets a mark that a new cluster would set after ten seconds. If the cluster did so, it would empty

@@ -2,7 +2,6 @@ package testbench
 
 import (
 	"errors"
-	"math"
 	"path/filepath"
 	"time"
 
@@ -78,17 +77,5 @@ func (c *Cluster) FillCookies(people int, clientID string) (cookies []string) {
 	return cookies
 }
 
-// GrantOpenID restarts the nodes, and makes all sessions those of OpenID Connect, whose tokens can call userinfo.
-func (c *Cluster) GrantOpenID() {
-	c.whileStopped(func(s *store.Store) error {
-		_, err := s.Update(func(tx *store.Tx) error {
-			for _, session := range tx.Sessions(iam.ID{}, math.MaxInt32) {
-				session.Scope = []string{iam.ScopeEmail, iam.ScopeOpenID, iam.ScopeProfile}
-				session.Standard = true
-				tx.PutSession(session)
-			}
-			return nil
-		})
-		return err
-	})
-}
+// GrantOpenID restarts the nodes with sessions whose tokens can call userinfo. See fill.GrantOpenID.
+func (c *Cluster) GrantOpenID() { c.whileStopped(fill.GrantOpenID) }
