@@ -122,6 +122,17 @@ func (x *Exchange) Body() ([]byte, error) {
 	}
 }
 
+// ArrivedBody returns the body if that needs no waiting: if it has been read, or was small enough to come with the head.
+func (x *Exchange) ArrivedBody() (body []byte, arrived bool) {
+	length := x.HTTP.Request.Header.ContentLength()
+	if x.HTTP.RequestBodyStream() != nil && (length < 0 || length > initialBodyBuffer) {
+		return nil, false
+	}
+
+	body, err := x.Body()
+	return body, err == nil
+}
+
 // grow copies the received part of a body into a larger buffer.
 func (x *Exchange) grow(text []byte, size int) []byte {
 	if size != largeBuffer {

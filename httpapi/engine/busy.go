@@ -65,7 +65,7 @@ func (x *Exchange) QueueGrant(ctx context.Context, r *oauth.Request) (leave func
 // settleBusy refunds a request to the rate limits if the node was too busy to serve it. err is nil if a page shows the
 // refusal in a form.
 func (x *Exchange) settleBusy(err error) {
-	if x.HTTP.Response.StatusCode() != fasthttp.StatusServiceUnavailable {
+	if cmp.Or(x.nextStatus, x.HTTP.Response.StatusCode()) != fasthttp.StatusServiceUnavailable {
 		return
 	}
 	if err == nil && x.diagnosis != nil {
@@ -85,3 +85,7 @@ func (x *Exchange) settleBusy(err error) {
 		x.server.Limiter.Refund(admission)
 	}
 }
+
+// RedirectsTo says with which status the target of a redirect will answer, or 0. A form for which the node was too busy
+// then counts as such, although its own status is 303.
+func (x *Exchange) RedirectsTo(status int) { x.nextStatus = status }

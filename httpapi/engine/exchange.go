@@ -37,6 +37,8 @@ type Exchange struct {
 	code     iam.Code   // the error code, if the request was refused
 	cause    error      // logged, but hidden from the caller
 
+	nextStatus int // see RedirectsTo
+
 	receipts  *fsm.Receipts  // of revocations; nil unless Route.Revokes
 	diagnosis *iam.Diagnosis // created on first use
 

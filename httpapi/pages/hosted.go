@@ -177,6 +177,7 @@ func write(x *engine.Exchange, r *hosted.Reply) {
 
 	x.Reflects(r.Index)
 	x.HTTP.SetStatusCode(r.Status)
+	x.RedirectsTo(r.Outcome)
 
 	if r.Page != nil {
 		x.HTTP.SetContentType("text/html; charset=utf-8")
@@ -202,8 +203,8 @@ func (a *API) refuse(x *engine.Exchange, err error) {
 	x.Fail(x.Diagnosis().Fail(err)) // sets the status, the headers and the log's details
 	refusal, _ := engine.RefusalOf(err)
 	q, _ := requestHead(x)
-	if x.HTTP.RequestBodyStream() == nil { // the body has been read, and may say where the person came from
-		q.Form, _ = parameters(x.HTTP.PostBody())
+	if body, arrived := x.ArrivedBody(); arrived { // it may say where the person came from
+		q.Form, _ = parameters(body)
 	}
 
 	status := x.HTTP.Response.StatusCode()

@@ -38,9 +38,8 @@ type Frame struct {
 	Languages *Languages
 	Switch    Form
 
-	// The browser's history would send the form again that this page answers. So the script puts another address there.
-	Reload string // at once; "" = none
-	Back   string // when the person sends the next form; "" = none
+	Reload string // replaces the form that this page answers in the browser's history; "" = none
+	Secret bool   // the page shows a new key, which Back must not bring back
 
 	User string // the ID of the user who is signed in, which each form sends back in the field ShownTo; "" = nobody
 

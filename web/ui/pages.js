@@ -34,15 +34,28 @@ for (const form of document.forms) {
 }
 
 // Reload and Back must neither send a form again, nor repeat a notice such as "The account is disabled", which may be untrue by then.
-const { reload, back } = document.body.dataset;
+const { reload } = document.body.dataset;
+const showsSecret = document.body.hasAttribute("data-secret");
 const address = new URL(reload ?? location.href, location.href);
-for (const notice of ["changed", "not_mailed"].filter((name) => address.searchParams.has(name))) {
+const notices = ["changed", "not_mailed", "outcome", ...(showsSecret ? [] : ["shown_once"])];
+for (const notice of notices.filter((name) => address.searchParams.has(name))) {
 	address.searchParams.delete(notice);
 }
 if (reload || address.href !== location.href) {
 	history.replaceState(null, "", address);
 }
-addEventListener("submit", () => back && history.replaceState(null, "", back));
+
+// The back/forward cache would bring a page back as it was left, with a new key, or with a password that was typed into it.
+const secretFields = document.querySelectorAll("input[type=password], #code, #setup_code, input[name=passkey]");
+if (showsSecret || secretFields.length > 0) {
+	addEventListener("pagehide", ({ persisted }) => {
+		secretFields.forEach((field) => (field.value = ""));
+		if (persisted) {
+			document.body.replaceChildren();
+		}
+	});
+	addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+}
 
 // The account pages ask before they discard what somebody has typed. A shared computer must be able to close them without asking.
 const unsentFields = new Set();

@@ -41,7 +41,6 @@ for (const type of ["keydown", "pointerdown", "wheel"]) {
 setInterval(check, period);
 document.addEventListener("visibilitychange", () => document.hidden || check());
 
-// The Back button must ask the server again, and must not send a form again.
+// The Back button must ask the server again.
 addEventListener("pagehide", () => document.body.replaceChildren());
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
-history.replaceState(history.state, "", location.href);

@@ -25,6 +25,7 @@ const (
 // SecondFactorNeeded refuses a login whose first proof was right, because the second factor is missing.
 type SecondFactorNeeded struct {
 	Refusal *iam.Error
+	User    iam.ID
 	Token   string   // continues the login; see Passed
 	Methods []string // the user's second factors; if there are none, the user must set one up
 }
@@ -90,7 +91,9 @@ func (s *Service) AskSecondFactor(err error, user iam.ID, first fsm.Proof, at Pl
 	if err != nil {
 		return err
 	}
-	return &SecondFactorNeeded{Refusal: refusal, Token: s.sealPassed(user, first, at, meta.Index), Methods: methods}
+
+	token := s.sealPassed(user, first, at, meta.Index)
+	return &SecondFactorNeeded{Refusal: refusal, User: user, Token: token, Methods: methods}
 }
 
 // Methods are the ways in which somebody can prove a second factor.

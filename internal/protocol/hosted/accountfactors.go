@@ -150,7 +150,7 @@ func (s *Site) App(ctx context.Context, q *Request, b *iam.Browser) (*Reply, err
 	return s.factorAdded(ctx, q, b, added, pages.FactorAdded)
 }
 
-// factorSentTwice answers a reload of the page with a new factor's recovery codes, which can't be shown again.
+// factorSentTwice answers a form whose first answer was lost. The new factor's recovery codes can't be shown again.
 func (s *Site) factorSentTwice(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
 	q.Path = PathAccount
 	return s.account(ctx, q, b, []pages.Fault{{Code: pages.FormSentTwice}})

@@ -26,6 +26,8 @@ const (
 
 // secondStep leads somebody whose password was right to the page for the second factor.
 func (s *Site) secondStep(q *Request, reply *Reply, needed *login.SecondFactorNeeded) *Reply {
+	s.openSecondStep(q, needed.User)
+
 	form := q.form(PathFactor)
 	form.Hidden = append(form.Hidden, pages.Field{
 		Name:  fieldPassed,
@@ -61,10 +63,13 @@ func (s *Site) Factor(ctx context.Context, q *Request) (*Reply, error) {
 
 	h, err := s.SignIn.Half(ctx, q.value(fieldPassed), s.cookie(q, cookieVisit), b)
 	if iam.CodeOf(err) == iam.InvalidGrant || err == nil && h == nil {
-		return s.askPassword(ctx, q, r, hasRequest, b, signin.Credentials{Username: r.Name}, []pages.Fault{{Code: pages.SessionExpired}})
+		return s.leaveSecondStep(ctx, q, b, iam.ID{})
 	}
 	if err != nil {
 		return nil, err
+	}
+	if s.isClosedSecondStep(q, h.User.ID) {
+		return s.leaveSecondStep(ctx, q, b, h.User.ID)
 	}
 	if len(h.Methods) == 0 && !h.SetsUp() {
 		s.rememberWayBack(q)

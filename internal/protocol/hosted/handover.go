@@ -20,6 +20,8 @@ const cookieHandover = "keystone-handover"
 // endBrowserSession signs the person out, and returns the log index. A shared computer also forgets them, even if their session
 // has ended already and b is nil.
 func (s *Site) endBrowserSession(ctx context.Context, q *Request, l signin.Logout, b *iam.Browser) (index uint64, err error) {
+	s.dropCookies(q, cookiePassed)
+
 	opened := s.opened(q)
 	shared := s.isShared(q) || len(opened) > 0
 	h, _ := s.SignIn.OpenHandover(s.cookie(q, cookieHandover)) // a second sign-out keeps the warnings of the first

@@ -140,6 +140,7 @@ func (s *Site) signedIn(ctx context.Context, q *Request, r signin.Request, hasRe
 	reply := new(Reply)
 	s.setBrowserCookie(reply, now, cookie)
 	s.noteSignedIn(q, reply, now)
+	s.closeSecondStep(q, now.UserID)
 
 	if now.Steps != 0 {
 		reply.Status, reply.Location = http.StatusSeeOther, addressOf(q.form(PathStep))
@@ -156,6 +157,9 @@ func (s *Site) signedIn(ctx context.Context, q *Request, r signin.Request, hasRe
 		return reply, nil
 	case !r.Subject.IsZero() && r.Subject != now.UserID:
 		return s.answer(ctx, q, reply, "", s.SignIn.WrongPerson(r))
+	case r.FormPost && q.sentSecret: // the application's answer is too large for an outcome
+		reply.Status, reply.Location = http.StatusSeeOther, with(PathConsent, fieldRequest, s.SignIn.Seal(r, s.visit(q)))
+		return reply, nil
 	}
 	return s.continueSignIn(ctx, q, reply, r, now)
 }
@@ -182,14 +186,14 @@ func (s *Site) askPassword(ctx context.Context, q *Request, r signin.Request, ha
 	p.MayRemember = p.MayRemember && !s.isShared(q)
 	p.Retry = retryOf(q, faults)
 	if s.Login.Mailer.Configured() {
-		p.Forgot = q.onward(PathForgot)
+		p.Forgot = q.detour(PathForgot)
 	}
 
 	p.AskForReset = p.Forgot == ""
 	p.FactorFrom = s.gracePeriodEnd()
 	p.Join = PathJoin
 	if s.mayRegister() {
-		p.Register = q.onward(PathRegister, fieldFound, q.value(fieldFound))
+		p.Register = q.detour(PathRegister, fieldFound, q.value(fieldFound))
 	}
 
 	s.offerChoice(q, r, &p)

@@ -15,7 +15,7 @@ func (s *Site) Forgot(_ context.Context, q *Request) (*Reply, error) {
 	}
 
 	_, _, _ = s.openRequest(q) // for its language and the way back: a new password can be chosen long after the login was begun
-	signIn := q.onward(PathLogin)
+	signIn := q.detour(PathLogin)
 	email := q.Form.Get("email")
 	ask := func(faults []pages.Fault) (*Reply, error) {
 		return s.show(q, new(Reply), statusOf(faults), pages.Forgot{
@@ -46,7 +46,11 @@ func (s *Site) Forgot(_ context.Context, q *Request) (*Reply, error) {
 	}
 
 	s.rememberWayBack(q)
-	return s.show(q, new(Reply), http.StatusOK, pages.Done{What: pages.ResetRequested, Email: email, Next: signIn})
+	return s.show(q, new(Reply), http.StatusOK, pages.Done{
+		What:  pages.ResetRequested,
+		Email: email,
+		Next:  q.onward(PathLogin, fieldOther, "1"),
+	})
 }
 
 // fieldToken is the parameter with the token of a link, such as one in an email.

@@ -166,6 +166,7 @@ func (s *Site) showPerson(q *Request, a administrator, u iam.User, page pages.Ma
 
 	q.Path = PathPerson // the form may have been an invitation
 	q.replace(fieldColleague, u.ID.String())
+	q.replace(fieldTask, "")
 	return s.show(q, new(Reply), statusOf(page.Faults), page)
 }
 

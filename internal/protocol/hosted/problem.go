@@ -19,6 +19,11 @@ const (
 
 // Problem is the page for an error that has no place in a form. status is the HTTP status code.
 func (s *Site) Problem(q *Request, status int, err error) *Reply {
+	if reply, _ := s.showOutcome(q); reply != nil { // the form's own outcome says more
+		return reply
+	}
+
+	q.noteForm()
 	p := pages.Problem{Status: status, Request: q.From.Trace}
 	var refusal *iam.Error
 	if errors.As(err, &refusal) && refusal.Code != iam.InternalError {
@@ -59,6 +64,9 @@ func (s *Site) Problem(q *Request, status int, err error) *Reply {
 	}
 
 	reply, showErr := s.show(q, new(Reply), p.Status, p)
+	if showErr == nil {
+		reply, showErr = s.redirectAfterForm(q, reply)
+	}
 	if showErr != nil {
 		return &Reply{Status: http.StatusInternalServerError}
 	}

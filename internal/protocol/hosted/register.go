@@ -39,7 +39,7 @@ func (s *Site) Register(ctx context.Context, q *Request) (*Reply, error) {
 		return s.askNames(q, r, faults)
 	case user.MustConfirm:
 		s.rememberWayBack(q)
-		next := q.onward(PathLogin, fieldFound, q.value(fieldFound))
+		next := q.onward(PathLogin, fieldOther, "1", fieldFound, q.value(fieldFound))
 		return s.show(q, s.rememberRegistration(new(Reply), user.ID), http.StatusOK, pages.Done{
 			What:  pages.ConfirmationSent,
 			Email: user.Email,
@@ -75,7 +75,7 @@ func (s *Site) askNames(q *Request, r signin.Request, faults []pages.Fault) (*Re
 		Found:         found,
 		ByAddress:     found.Provider == "" && s.SignIn.SendsByAddress(r),
 		EmailOptional: s.emailOptional(),
-		SignIn:        q.onward(PathLogin, fieldFound, q.value(fieldFound)),
+		SignIn:        q.detour(PathLogin, fieldFound, q.value(fieldFound)),
 		Faults:        faults,
 	}
 	if found.Provider == "" {

@@ -13,8 +13,8 @@ import (
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
-// A secret that is shown once is the direct answer to a form, so reloading its page sends the form again. Each such form has a stamp,
-// from which the request id of its command is derived. All nodes then recognize the second request as a retry.
+// A form that creates a secret is sent twice if its answer gets lost. So each such form has a stamp, from which the
+// request id of its command is derived. All nodes then recognize the second request as a retry.
 
 // fieldStamp has the time at which a form was shown, a dot, and a random text.
 const fieldStamp = "stamp"

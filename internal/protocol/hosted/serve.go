@@ -11,9 +11,24 @@ import (
 // headers of a response exceed 4 KiB.
 const maxLocation = 2000
 
-// Serve runs a handler. If the handler redirects to a page of the sign-in with a URL that is too long, Serve shows that
-// page directly.
+// Serve answers a request with a handler. Every hosted page passes through here, so that no form with a secret stays in
+// a browser's history; see outcome.go.
 func (s *Site) Serve(ctx context.Context, h Handler, q *Request) (*Reply, error) {
+	if reply, err := s.showOutcome(q); reply != nil || err != nil {
+		return reply, err
+	}
+
+	q.noteForm()
+	reply, err := s.run(ctx, h, q)
+	if err != nil {
+		return nil, err
+	}
+	return s.redirectAfterForm(q, reply)
+}
+
+// run runs a handler. If the handler redirects to a page of the sign-in with a URL that is too long, run shows that page
+// directly.
+func (s *Site) run(ctx context.Context, h Handler, q *Request) (*Reply, error) {
 	var cookies []Cookie
 	var index uint64
 	for hops := 0; ; hops++ {

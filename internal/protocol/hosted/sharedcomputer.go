@@ -97,10 +97,10 @@ func (s *Site) refuseLocalPasskey(q *Request) {
 	}
 }
 
-// isReplayed tells whether a sign-in form is older than the last sign-in on a shared computer. With Back and Reload, the next person
-// could otherwise send it again, password included.
+// isReplayed tells whether a sign-in form is older than the last sign-in on a shared computer. It matters only during an
+// upgrade, while Back and Reload can still send a form again.
 func (s *Site) isReplayed(q *Request) bool {
-	return q.Form.Get(fieldTurn) != s.cookie(q, cookieTurn)
+	return !s.redirectsForms() && q.Form.Get(fieldTurn) != s.cookie(q, cookieTurn)
 }
 
 // noteSignedIn leaves the cookies by which the browser is recognized later. Those of a shared computer name nobody.

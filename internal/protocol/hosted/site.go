@@ -66,6 +66,11 @@ type Request struct {
 	localPasskey  bool         // a passkey was refused because it is stored on a shared computer
 	cleared       bool         // the browser comes back from clearCookies
 
+	sentForm     bool     // a browser has posted one of Keystone's own forms; see noteForm
+	sentSecret   bool     // that form has a password or a code, or creates one
+	keepsCookies bool     // the request came with a cookie of Keystone
+	outcome      *outcome // of the form that has led here, or nil
+
 	// Peer describes the caller to login.Authenticate, and CountSignIn counts its outcome in the metrics.
 	Peer        func() *login.Peer
 	CountSignIn func(error)
@@ -102,6 +107,9 @@ type Reply struct {
 
 	ClearCache   bool // the browser is to drop the cached pages of the website behind a proxy
 	ClearCookies bool // the browser is to drop all cookies of Keystone's domain
+
+	Outcome int        // the status of the page to which a form is redirected, or 0
+	shown   pages.Page // what Page shows
 }
 
 // policy is the Content-Security-Policy, which lets pages load only Keystone's own files. It has no form-action,
@@ -181,6 +189,11 @@ func with(path string, parameters ...string) string {
 
 // show renders a page into the reply r, which keeps its cookies.
 func (s *Site) show(q *Request, r *Reply, status int, p pages.Page) (*Reply, error) {
+	status, p, err := s.applyOutcome(q, r, status, p)
+	if err != nil {
+		return nil, err
+	}
+
 	language := s.language(q, r)
 	frame := pages.Frame{
 		Language:   language,
@@ -219,6 +232,7 @@ func (s *Site) show(q *Request, r *Reply, status int, p pages.Page) (*Reply, err
 	}
 
 	r.Status, r.Page = status, b.Bytes()
+	r.shown = p
 	return r, nil
 }
 
@@ -232,44 +246,6 @@ func (q *Request) languageForm() pages.Form {
 		}
 	}
 	return form
-}
-
-// frameHistory says where Reload and Back lead, if the page is the answer to a form.
-func (q *Request) frameHistory(p pages.Page, f *pages.Frame) {
-	switch p := p.(type) {
-	case pages.Done:
-		f.Reload = p.Next
-	case pages.Welcome:
-		f.Reload = p.Next
-	case pages.FormPost, pages.Problem:
-	default:
-		if !q.isPost() {
-			return
-		}
-
-		f.Back = addressOf(f.Switch)
-		if accounts.IsShortCode(q.value(fieldToken)) { // which must stay out of the history
-			f.Back = PathJoin
-		}
-	}
-}
-
-// isShownOnce tells whether a page shows the result of a form, which would be lost if the user switched the language.
-func isShownOnce(p pages.Page) bool {
-	switch p := p.(type) {
-	case pages.Done, pages.DeviceDone, pages.RecoveryCodes, pages.Slip, pages.Welcome,
-		pages.PasswordLink, pages.SetupCode:
-		return true
-	case pages.SignedOut:
-		return p.Deleted
-	case pages.APIKeys:
-		return p.Secret != ""
-	case pages.WiFi:
-		return p.Password != ""
-	case pages.DevicePasswords:
-		return p.Password != ""
-	}
-	return false
 }
 
 // language returns the language that the user chose on a page, or else the one that the application or the browser asks

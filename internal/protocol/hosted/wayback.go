@@ -78,6 +78,12 @@ func (q *Request) onward(path string, more ...string) string {
 	return with(path, append(more, fieldRequest, q.value(fieldRequest), fieldNext, q.value(fieldNext))...)
 }
 
+// detour is onward for somebody who stays the same person. If they have said that they are not the one who is signed
+// in, the way back must not lead into that session.
+func (q *Request) detour(path string, more ...string) string {
+	return q.onward(path, append(more, fieldOther, q.value(fieldOther))...)
+}
+
 // nextApplication returns the application that fieldNext names, with its address; "" if it names none.
 func (s *Site) nextApplication(q *Request) (clientID, home string) {
 	clientID, named := strings.CutPrefix(q.value(fieldNext), nextApp)
@@ -144,9 +150,19 @@ func (s *Site) offerWayBack(q *Request, f *pages.Frame) {
 	}
 }
 
-// signInAfterMail returns where a user continues after following a link from an email. Only the browser in which the
-// sign-in began has the application's cookies, so any other browser opens the application anew.
+// signInAfterMail returns where a user continues after following a link from an email. Somebody else may be signed in,
+// so the page asks for the password unless the session is known to be this user's.
 func (s *Site) signInAfterMail(q *Request, ticket iam.EmailToken) string {
+	address := s.signInForTicket(q, ticket)
+	if q.user.IsZero() || q.user != ticket.User {
+		return withParameter(address, fieldOther, "1")
+	}
+	return address
+}
+
+// signInForTicket returns the sign-in page for the application of an email. Only the browser in which the sign-in began
+// has the application's cookies, so any other browser opens the application anew.
+func (s *Site) signInForTicket(q *Request, ticket iam.EmailToken) string {
 	if address, clientID := s.wayBack(q); address != "" && (ticket.Client == "" || ticket.Client == clientID) {
 		return address
 	}

@@ -20,6 +20,8 @@ type Browser struct {
 	Page string   // the HTML that it shows
 	At   *url.URL // where it is
 
+	Status int // of the page
+
 	sent url.Values // the form that the page answers; nil after a link or a redirect
 }
 
@@ -63,11 +65,15 @@ func (b *Browser) send(method, address string, form url.Values) *Browser {
 	}
 
 	b.Page, b.At = string(text), answer.Request.URL
+	b.Status = answer.StatusCode
 	if b.sent = nil; answer.Request.Method == http.MethodPost {
 		b.sent = form
 	}
 	return b
 }
+
+// KeepsForm tells whether the page is the answer to a form, which Reload would send again.
+func (b *Browser) KeepsForm() bool { return b.sent != nil }
 
 // Reload asks for the page again. If the page is the answer to a form, it sends the form again.
 func (b *Browser) Reload() *Browser {
