@@ -166,6 +166,7 @@ check-console: build need-browser ## Use the console with Chromium as administra
 	$(if $(ARGS),,node web/pages/check/firstweek.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/languages.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/account.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/history.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/delegation.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/organization.js bin/keystone)
 	$(if $(ARGS),,@$(NEED) ldapsearch openssl slapd)

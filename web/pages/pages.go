@@ -39,7 +39,10 @@ type Frame struct {
 	Switch    Form
 
 	Reload string // replaces the form that this page answers in the browser's history; "" = none
-	Secret bool   // the page shows a new key, which Back must not bring back
+
+	// SecretSeen is set if the page shows a new key, which Back must not bring back. It is the address of an image that
+	// keeps the page out of the back/forward cache.
+	SecretSeen string
 
 	User string // the ID of the user who is signed in, which each form sends back in the field ShownTo; "" = nobody
 

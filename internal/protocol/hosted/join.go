@@ -72,7 +72,6 @@ func (s *Site) JoinSignedIn(ctx context.Context, q *Request, b *iam.Browser) (*R
 func (s *Site) enterShortCode(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
 	page := pages.InvitationCode{Form: pages.Form{Action: PathJoin}, Code: q.Form.Get(fieldShortCode)}
 	if !q.isPost() {
-		s.visit(q) // the form's outcome has the code, and is shown only once if the browser is known to keep cookies
 		return s.show(q, new(Reply), http.StatusOK, page)
 	}
 

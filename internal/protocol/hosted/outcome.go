@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"crypto/rand"
 	"net/http"
 	"net/url"
 	"slices"
@@ -20,6 +21,13 @@ const (
 	fieldOutcome   = "outcome"    // the sealed outcome
 	fieldShownOnce = "shown_once" // the outcome has had a new key, so a reload must say where that has gone
 )
+
+// cookieSeen says only that the browser keeps cookies.
+const cookieSeen = "keystone-seen"
+
+// outcomeSeen stands in place of an outcome, and asks for an image that changes cookieSeen. A page with a new key loads
+// it if scripts are off, because Chromium keeps a page in its back/forward cache until a cookie changes.
+const outcomeSeen = "seen"
 
 // secretFields are the fields of forms that have a password or a code, or that create one.
 var secretFields = []string{
@@ -203,6 +211,10 @@ func (s *Site) showOutcome(q *Request) (*Reply, error) {
 		return nil, nil
 	}
 
+	if q.Query.Get(fieldOutcome) == outcomeSeen {
+		return &Reply{Status: http.StatusNoContent, Cookies: []Cookie{s.ownCookie(cookieSeen, rand.Text(), 0)}}, nil
+	}
+
 	if q.outcome = s.openOutcome(q); q.outcome == nil {
 		q.Query.Del(fieldOutcome)
 		q.RawQuery = q.Query.Encode()
@@ -249,7 +261,7 @@ func (s *Site) applyOutcome(q *Request, r *Reply, status int, p pages.Page) (int
 	return o.Status, whole, err
 }
 
-// frameHistory tells pages.js what the browser's history must not keep.
+// frameHistory says what the browser's history must not keep.
 func (q *Request) frameHistory(p pages.Page, f *pages.Frame) {
 	if q.outcome != nil {
 		f.Switch = q.outcome.Switch
@@ -258,6 +270,7 @@ func (q *Request) frameHistory(p pages.Page, f *pages.Frame) {
 		f.Reload = q.addressAfterForm(p)
 	}
 
-	_, showsSeed := p.(pages.SetUpFactor)
-	f.Secret = showsSeed || hasNewKey(p)
+	if _, showsSeed := p.(pages.SetUpFactor); showsSeed || hasNewKey(p) {
+		f.SecretSeen = with(PathLogin, fieldOutcome, outcomeSeen)
+	}
 }

@@ -23,6 +23,10 @@ func (s *Site) Serve(ctx context.Context, h Handler, q *Request) (*Reply, error)
 	if err != nil {
 		return nil, err
 	}
+
+	if reply.shown != nil && !q.keepsCookies && len(reply.Cookies) == 0 { // the page's form will tell whether it keeps them
+		s.set(reply, cookieSeen, "1", 0)
+	}
 	return s.redirectAfterForm(q, reply)
 }
 

@@ -79,14 +79,25 @@ func NewBrowser(t *testing.T, c *Cluster) *Browser {
 	t.Helper()
 	b := &Browser{Browser: testbrowser.New(t)}
 	b.HTTP.Transport = RoundRobin(c)
-	b.HTTP.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
-		if r.URL.Host != "localhost" {
-			b.Back = r.URL
-			return http.ErrUseLastResponse
-		}
-		return nil
-	}
+	b.HTTP.CheckRedirect = b.stopAtApplication
 	return b
+}
+
+func (b *Browser) stopAtApplication(r *http.Request, _ []*http.Request) error {
+	if r.URL.Host != "localhost" {
+		b.Back = r.URL
+		return http.ErrUseLastResponse
+	}
+	return nil
+}
+
+// CopyTab returns another tab with the same page and the same cookies.
+func (b *Browser) CopyTab() *Browser {
+	page, client := *b.Browser, *b.HTTP
+	tab := &Browser{Browser: &page}
+	tab.HTTP = &client
+	tab.HTTP.CheckRedirect = tab.stopAtApplication
+	return tab
 }
 
 // Open goes to an address.

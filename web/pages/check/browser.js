@@ -27,14 +27,20 @@ export function expect(what, got, want) {
 	}
 }
 
-// launch prefers Chromium's headless shell, which has the same engine and needs less processor time.
-export function launch() {
-	const program = [process.env.CHROMIUM, "/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find((p) => p && existsSync(p));
+// launch prefers Chromium's headless shell, which has the same engine and needs less processor time. It has no
+// back/forward cache, which Playwright also turns off.
+export function launch({ backForwardCache = false } = {}) {
+	const shell = !backForwardCache && "/usr/bin/chromium-headless-shell";
+	const program = [process.env.CHROMIUM, shell, "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find((p) => p && existsSync(p));
 	if (!program) {
 		console.error("Chromium is missing: install it, or name the program in the variable CHROMIUM.");
 		process.exit(1);
 	}
-	return chromium.launch({ executablePath: program, args: ["--no-sandbox", "--disable-background-networking", "--disable-component-update"] });
+	const args = ["--no-sandbox", "--disable-background-networking", "--disable-component-update"];
+	if (backForwardCache) { // as in Chrome, also for pages that say no-store
+		args.push("--enable-features=CacheControlNoStoreEnterBackForwardCache:level/restore-unless-http-only-cookie-change");
+	}
+	return chromium.launch({ executablePath: program, args, ignoreDefaultArgs: backForwardCache ? ["--disable-back-forward-cache"] : [] });
 }
 
 // openConsole signs in at the console. Whatever the browser complains about is a fault, and so is a request to another host.

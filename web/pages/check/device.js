@@ -4,7 +4,7 @@ import { createHmac } from "node:crypto";
 import { expect, wide } from "./browser.js";
 
 // appCode is the code of RFC 6238, for this half minute or a later one.
-function appCode(secret, stepsAhead = 0) {
+export function appCode(secret, stepsAhead = 0) {
 	const bits = [...secret.replaceAll(" ", "").toUpperCase()].map((letter) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(letter).toString(2).padStart(5, "0")).join("");
 	const key = Buffer.from(bits.match(/.{8}/g).map((byte) => Number.parseInt(byte, 2)));
 	const step = Buffer.alloc(8);
