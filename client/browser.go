@@ -19,6 +19,10 @@ func (c *Client) SignIn(ctx context.Context, username, password string) (cookies
 		return "", err
 	}
 
+	if strings.Contains(resp.Header.Get("Location"), "outcome=") { // a client with cookies is treated as a browser
+		return "", errors.New("the login page has refused the sign-in")
+	}
+
 	var all []string
 	for _, cookie := range resp.Cookies() {
 		all = append(all, cookie.Name+"="+cookie.Value)

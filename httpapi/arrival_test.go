@@ -23,7 +23,7 @@ func TestReturningBrowserPassesTheThrottle(t *testing.T) {
 	s.mistype()
 	forged := formLogin("bob", password).sending("Cookie", "keystone-returning="+s.imported("alice").ID+".forged")
 	for _, c := range []call{formLogin("bob", password), forged} {
-		if a := s.do(s.public, c); a.status != 429 {
+		if a := s.do(s.browser(), c); a.status != 429 {
 			t.Errorf("another browser: %d %s", a.status, a.body)
 		}
 	}

@@ -162,9 +162,9 @@ func (l *testbed) passkeyLogins(ctx context.Context, site string, people []holde
 	}
 
 	return l.cost(ctx, len(forms), func(_ context.Context, i int) error {
-		status, _, err := visit(fasthttp.MethodPost, site, l.nodes[0].URL, forms[i])
-		if err == nil && status != fasthttp.StatusSeeOther {
-			err = fmt.Errorf("the node answered a passkey sign-in with HTTP status %d instead of 303", status)
+		signedIn, _, err := visit(fasthttp.MethodPost, site, l.nodes[0].URL, forms[i])
+		if err == nil && !signedIn {
+			err = errors.New("the node answered a passkey sign-in without a session cookie")
 		}
 		return err
 	})
@@ -189,7 +189,7 @@ func (l *testbed) signed(site, node string, k *softkey.Key) (string, error) {
 }
 
 // visit sends a browser's request for the sign-in page to a node, with the Host header taken from site.
-func visit(method, site, node, form string) (status int, page string, err error) {
+func visit(method, site, node, form string) (signedIn bool, page string, err error) {
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)
 	defer fasthttp.ReleaseResponse(resp)
@@ -207,5 +207,5 @@ func visit(method, site, node, form string) (status int, page string, err error)
 	}
 
 	err = fasthttp.DoTimeout(req, resp, 10*time.Second)
-	return resp.StatusCode(), string(resp.Body()), err
+	return resp.Header.PeekCookie("keystone") != nil, string(resp.Body()), err
 }

@@ -271,6 +271,10 @@ func (x *Exchange) log(status int, took time.Duration) {
 		line.AddAttrs(slog.String("code", string(x.code)))
 	}
 
+	if x.nextStatus != 0 {
+		line.AddAttrs(slog.Int("outcome", x.nextStatus))
+	}
+
 	x.logDiagnosis(&line)
 	if x.cause != nil {
 		line.AddAttrs(slog.String("error", x.cause.Error()))

@@ -231,7 +231,7 @@ func (s *Site) showOutcome(q *Request) (*Reply, error) {
 	q.client = o.Client
 	q.locales = o.Locales
 	if !o.Shared.IsZero() {
-		q.sharedSession = &iam.Browser{ID: o.Shared, IdleSeconds: o.IdleSeconds}
+		q.sharedSession = &iam.Browser{ID: o.Shared, Shared: true, IdleSeconds: o.IdleSeconds}
 	}
 	return s.show(q, &Reply{Policy: o.Policy}, o.Status, p)
 }

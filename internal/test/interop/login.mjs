@@ -23,7 +23,7 @@ async function signIn(app, page, person) {
     await page.fill('#password', password)
     const answer = page.waitForResponse((response) => response.request().method() === 'POST' && response.url().startsWith(`${issuer}/login`))
     await page.click('#login-submit')
-    if ((await answer).status() !== 503) break
+    if (!(await answer).headers().location?.includes('outcome=')) break
   }
   await page.waitForURL(`${app.url}/**`)
   await seesName(page, person)

@@ -29,7 +29,7 @@ async function signIn(page, username, secret = password) {
     await page.fill('#password', secret)
     const answer = page.waitForResponse((response) => response.request().method() === 'POST')
     await page.click('#login-submit')
-    if ((await answer).status() !== 503) return
+    if (!(await answer).headers().location?.includes('outcome=')) return
   }
 }
 

@@ -14,7 +14,7 @@ async function signIn() {
     await page.fill('#password', 'Correct-Horse-7-Battery')
     const answer = page.waitForResponse((response) => response.request().method() === 'POST' && response.url().startsWith(`${issuer}/login`))
     await page.click('#login-submit')
-    if ((await answer).status() !== 503) break
+    if (!(await answer).headers().location?.includes('outcome=')) break
   }
   await page.waitForURL(`${apps[0]}/**`)
   const names = []

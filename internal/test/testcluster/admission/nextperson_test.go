@@ -156,7 +156,11 @@ func checkAddressOfKeyIsUseless(v *visitor) {
 }
 
 func checkProgramGetsNoRedirect(v *visitor) {
-	if _, err := v.node().Client().SignIn(v.t.Context(), v.name, "wrong"); err == nil {
+	program := v.node().Client()
+	if _, err := program.SignIn(v.t.Context(), v.name, "wrong"); err == nil || !strings.Contains(err.Error(), "422") {
+		v.t.Errorf("a program without cookies gets %v", err)
+	}
+	if _, err := program.WithCookies("keystone-seen=1").SignIn(v.t.Context(), v.name, "wrong"); err == nil {
 		v.t.Error("the Go client takes a refusal for a sign-in")
 	}
 }

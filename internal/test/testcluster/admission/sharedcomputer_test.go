@@ -208,7 +208,7 @@ func checkUntoldApplications(v *visitor) {
 		v.t.Errorf("the SAML session ends at %q", text)
 	}
 
-	history := *b.Browser // this page is the answer to the form with the password
+	history := *b.Browser // this page has followed the form with the password
 	v.offlineTokens(b)
 	switchPerson(b).Shows(`id="shared-untold"`).Shows(">Wiki</strong>").Shows(">" + v.name + "</strong>")
 	history.Reload().Open(testcluster.Issuer + "/account").Shows(`id="login-submit"`)

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -158,7 +159,7 @@ func TestPasskeyAnswersAreGoodOnce(t *testing.T) {
 	b.Run(`const options = JSON.parse(document.getElementById("login-passkey").dataset.options);
 		const publicKey = PublicKeyCredential.parseRequestOptionsFromJSON(options);
 		return navigator.credentials.get({publicKey}).then((credential) => JSON.stringify(credential));`, &answer)
-	send := func(n *testcluster.Node, visit string) int {
+	signsIn := func(n *testcluster.Node, visit string) bool {
 		form := url.Values{"passkey": {answer}}
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+n.Config().HTTP+"/login", strings.NewReader(form.Encode()))
 		if err != nil {
@@ -171,17 +172,17 @@ func TestPasskeyAnswersAreGoodOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		reply.Body.Close()
-		return reply.StatusCode
+		return slices.ContainsFunc(reply.Cookies(), func(c *http.Cookie) bool { return c.Name == "keystone" })
 	}
 
-	if got := send(c.Nodes[0], "somebody-else-s-browser"); got != http.StatusUnprocessableEntity {
-		t.Errorf("in another browser: %d", got)
+	if signsIn(c.Nodes[0], "somebody-else-s-browser") {
+		t.Error("the answer works in another browser")
 	}
 	var all sync.WaitGroup
 	var in atomic.Int32
 	for i := range 12 {
 		all.Go(func() {
-			if send(c.Nodes[i%3], visit) == http.StatusSeeOther {
+			if signsIn(c.Nodes[i%3], visit) {
 				in.Add(1)
 			}
 		})

@@ -201,7 +201,7 @@ func TestNothingIsHashedForCallersWhoAreGone(t *testing.T) {
 type refusedSignInPages struct{ count atomic.Int64 }
 
 func (r *refusedSignInPages) Write(line []byte) (int, error) {
-	if strings.Contains(string(line), "endpoint=/login status=503") {
+	if strings.Contains(string(line), "endpoint=/login status=303") && strings.Contains(string(line), "outcome=503") {
 		r.count.Add(1)
 	}
 	return len(line), nil
