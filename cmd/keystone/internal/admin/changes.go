@@ -11,14 +11,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 )
 
-// readBefore reads a resource that a command is about to change, so that a person at a terminal can be told what has changed. It
-// returns nil for scripts, and if the resource can't be read: the change then reports the problem itself.
+// readBefore reads a resource that a command is about to change, so that the command can say what has changed. It
+// returns nil for a script that replaces no list, and if the resource can't be read: the change then reports the problem
+// itself.
 func readBefore[T any](ctx context.Context, cmd *cobra.Command, scope string, read func(context.Context, string) (T, error), name string) *T {
-	if !cli.AtTerminal(cmd) || cli.LacksScope(ctx, scope) {
+	isWanted := cli.AtTerminal(cmd) || mayDropEntries(cmd.Flags())
+	if !isWanted || cli.LacksScope(ctx, scope) {
 		return nil
 	}
 	before, err := read(operator.WithoutPause(ctx), name)
@@ -28,8 +31,8 @@ func readBefore[T any](ctx context.Context, cmd *cobra.Command, scope string, re
 	return &before
 }
 
-// presentChange lists the fields that differ from before, which is the result of readBefore. If before is nil, it shows
-// the whole resource.
+// presentChange lists the fields that differ from before, which is the result of readBefore. If before is nil, or in a
+// script, it shows the whole resource.
 func presentChange[T any](cmd *cobra.Command, what string, before *T, after T, show func(*cobra.Command, T) error) error {
 	return presentChangeWithNote(cmd, what, before, after, show, "")
 }
@@ -38,6 +41,10 @@ func presentChange[T any](cmd *cobra.Command, what string, before *T, after T, s
 func presentChangeWithNote[T any](cmd *cobra.Command, what string, before *T, after T, show func(*cobra.Command, T) error, note string) error {
 	if before == nil {
 		cli.Announce(cmd, "Saved %s.", what)
+		return show(cmd, after)
+	}
+	if !cli.AtTerminal(cmd) {
+		printDroppedEntries(cmd, *before, after)
 		return show(cmd, after)
 	}
 
@@ -87,16 +94,21 @@ var derivedFields = []string{
 
 // changedFields compares two versions of a resource, and returns a line for each field of the API that differs.
 func changedFields(before, after any) ([]string, error) {
-	var old, next map[string]json.RawMessage
+	old, next, err := ownFields(before, after)
+	return compareFields("", old, next), err
+}
+
+// ownFields returns the fields of two versions of a resource, without the derived ones.
+func ownFields(before, after any) (old, next map[string]json.RawMessage, err error) {
 	if err := cmp.Or(decodeFields(before, &old), decodeFields(after, &next)); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	for _, field := range derivedFields {
 		delete(old, field)
 		delete(next, field)
 	}
-	return compareFields("", old, next), nil
+	return old, next, nil
 }
 
 // compareFields also looks into objects, so that a list in one of them shows which entries it has lost.
@@ -109,7 +121,7 @@ func compareFields(prefix string, old, next map[string]json.RawMessage) (lines [
 		var was, is map[string]json.RawMessage
 		if json.Unmarshal(orNull(old[field]), &was) == nil && json.Unmarshal(orNull(next[field]), &is) == nil {
 			lines = append(lines, compareFields(prefix+field+".", was, is)...)
-		} else if change := describeChange(old[field], next[field]); change != "" {
+		} else if change := describeChange(prefix+field, old[field], next[field]); change != "" {
 			lines = append(lines, prefix+field+": "+change)
 		}
 	}
@@ -127,14 +139,14 @@ func decodeFields(resource any, fields *map[string]json.RawMessage) error {
 }
 
 // describeChange describes how the value of one field has changed. It returns "" if the values are the same.
-func describeChange(old, next json.RawMessage) string {
+func describeChange(field string, old, next json.RawMessage) string {
 	from, to := valueOrNone(old), valueOrNone(next)
 	if from == to {
 		return ""
 	}
 
-	was, wasList := entriesOf(old)
-	is, isList := entriesOf(next)
+	was, wasList := entriesOf(field, old)
+	is, isList := entriesOf(field, next)
 	if wasList && isList {
 		var parts []string
 		if added := missingFrom(was, is); len(added) > 0 {
@@ -154,8 +166,8 @@ func describeChange(old, next json.RawMessage) string {
 	return from + " → " + to
 }
 
-// entriesOf returns the entries of a list: texts as they are, and other entries as JSON.
-func entriesOf(value json.RawMessage) (entries []string, isList bool) {
+// entriesOf returns the entries of a list: texts as they are, RADIUS rules as in their flags, and other entries as JSON.
+func entriesOf(field string, value json.RawMessage) (entries []string, isList bool) {
 	var list []json.RawMessage
 	if json.Unmarshal(orNull(value), &list) != nil {
 		return nil, false
@@ -163,7 +175,10 @@ func entriesOf(value json.RawMessage) (entries []string, isList bool) {
 
 	for _, entry := range list {
 		var text string
-		if json.Unmarshal(entry, &text) != nil {
+		var rule api.RADIUSAttribute
+		if field == "radius.attributes" && json.Unmarshal(entry, &rule) == nil {
+			text = radiusRuleText(rule)
+		} else if json.Unmarshal(entry, &text) != nil {
 			text = string(entry)
 		}
 		entries = append(entries, text)

@@ -13,7 +13,7 @@ func TestAReplacedListNamesTheRemovedEntries(t *testing.T) {
 		{
 			`{"radius":{"attributes":[{"vlan":1},{"attribute":"6"}],"mschapv2":true}}`,
 			`{"radius":{"attributes":[{"attribute":"6"},{"vlan":2}],"mschapv2":true}}`,
-			`radius.attributes: added {"vlan":2}; removed {"vlan":1}`,
+			`radius.attributes: added 2; removed 1`,
 		},
 		{`{"scopes":["a","b"]}`, `{"scopes":["b","a"]}`, `scopes: ["a","b"] → ["b","a"]`},
 		{`{"attributes":{},"ended":["a"]}`, `{"attributes":{"ended":"May"}}`, `attributes.ended: none → "May"`},

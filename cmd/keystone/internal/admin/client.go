@@ -214,7 +214,7 @@ func clientCreateCommand() *cobra.Command {
   keystone client create nas --kind ldap --allowed-group Staff`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
 		err := convertClientFlags(cmd.Flags(), api.Client{}, &p)
 		if err == nil {
-			err = cmp.Or(samlChange(cmd.Flags(), nil, &p), changeWorkload(ctx, cmd, c, "", &p.ClientOptions), changeRADIUS(ctx, cmd, c, "", &p.ClientOptions))
+			err = cmp.Or(samlChange(cmd.Flags(), nil, &p), changeWorkload(ctx, cmd, c, "", &p.ClientOptions), changeRADIUS(cmd.Flags(), nil, &p.ClientOptions))
 		}
 		if err != nil {
 			return err
@@ -317,7 +317,7 @@ func clientUpdateCommand() *cobra.Command {
 		ifUnchanged = cmp.Or(unchangedSinceRead, ifUnchanged) // the earlier read counts
 		err = cmp.Or(convertClientFlags(cmd.Flags(), now, &change), samlChange(cmd.Flags(), now.SAML, &change))
 		if err == nil {
-			err = cmp.Or(changeWorkload(ctx, cmd, c, name, &change.ClientOptions), changeRADIUS(ctx, cmd, c, name, &change.ClientOptions))
+			err = cmp.Or(changeWorkload(ctx, cmd, c, name, &change.ClientOptions), changeRADIUS(cmd.Flags(), now.RADIUS.Value, &change.ClientOptions))
 		}
 		if err != nil {
 			return err
@@ -336,10 +336,11 @@ single entries, use the --add- and --remove- flags. --claim, --role-name, --saml
 entry, and keep the others. To remove a value or lift a limit, name its flag, as in --clear allowed-group.
 
 If you remove a redirect URI or a grant type, or pass --third-party for a first-party client, Keystone ends everybody's
-sessions for this client. People then have to open the application again.`
+sessions for this client. People then have to open the application again. Only --third-party also ends their API keys.`
 	clientFlags(cmd.Flags(), &change)
 	defineListEdits(cmd, clientLists(api.Client{}, &change))
 	definePairRemovals(cmd.Flags(), clientPairFlags...)
+	defineRADIUSRuleEdits(cmd.Flags())
 	cmd.SetUsageFunc(printClientUsage)
 	cmd.MarkFlagsMutuallyExclusive("first-party", "third-party")
 	return cmd

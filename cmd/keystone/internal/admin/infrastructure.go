@@ -49,7 +49,11 @@ func (p infrastructurePart) attach(cmd *cobra.Command) *cobra.Command {
 			case slices.ContainsFunc(p.flags, cmd.Flags().Changed):
 				var change api.InfrastructureChange
 				if change, err = p.change(now); err == nil {
-					now, err = c.ChangeInfrastructure(ctx, change)
+					before := now
+					if now, err = c.ChangeInfrastructure(ctx, change); err == nil && mayDropEntries(cmd.Flags()) {
+						printDroppedEntries(cmd, before, now)
+					}
+
 					verb = "Saved"
 					if p.settled != nil {
 						p.settled(err)

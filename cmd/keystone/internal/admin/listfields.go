@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"strings"
+
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/typed"
@@ -64,8 +66,17 @@ func providerLists(p api.Provider, r *api.ProviderSettings) []editableList {
 		},
 		{flag: "domain", now: p.Domains, request: &r.Domains, key: typed.Domain},
 		{flag: "address", now: p.Addresses, request: &r.Addresses, key: typed.URL},
-		{flag: "group-role", now: p.GroupRoles, request: &r.GroupRoles},
+		{flag: "group-role", now: p.GroupRoles, request: &r.GroupRoles, key: groupRoleKey},
 	}
+}
+
+// groupRoleKey ignores letter case, and spaces around the parts of ROLE=GROUP_DN.
+func groupRoleKey(rule string) string {
+	parts := strings.FieldsFunc(iam.Fold(rule), func(r rune) bool { return r == '=' || r == ',' })
+	for i := range parts {
+		parts[i] = strings.TrimSpace(parts[i])
+	}
+	return strings.Join(parts, ",")
 }
 
 func webhookLists(w api.Webhook, r *api.WebhookSettings) []editableList {

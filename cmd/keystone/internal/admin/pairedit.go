@@ -76,7 +76,7 @@ func repeatIfOvertaken[T any](ctx context.Context, change func() (T, error)) (T,
 // exactly that version, so that an entry which somebody else has just removed can't come back. Otherwise both are zero.
 func readForEdits(ctx context.Context, f *pflag.FlagSet, c *client.Client, name string) (api.Client, *client.Client, error) {
 	edits := func(flag string) bool { return editsPairs(f, flag) }
-	if !slices.ContainsFunc(clientPairFlags, edits) && !usesSAML(f) {
+	if !slices.ContainsFunc(clientPairFlags, edits) && !usesSAML(f) && !usesRADIUS(f) {
 		return api.Client{}, nil, nil
 	}
 

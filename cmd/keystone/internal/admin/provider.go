@@ -242,6 +242,7 @@ func providerUpdateCommand() *cobra.Command {
 --clear organization.
 
 If you disable the provider or admit fewer organizations, the people whom that shuts out are suspended.
+If you remove a --group-role or turn off --sync-groups, people lose the roles and groups that it gave them.
 Add --dry-run to see who they are.`
 	defineListEdits(cmd, providerLists(api.Provider{}, &r.ProviderSettings))
 	cmd.Flags().StringArray("remove-saml-attribute", nil, "claim whose --saml-attribute to remove; can be repeated")

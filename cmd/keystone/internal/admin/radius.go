@@ -49,44 +49,22 @@ func radiusFlags(f *pflag.FlagSet) {
 	cli.SetsField(f, "radius.ssids", "ssid")
 }
 
-// changeRADIUS applies the flags to the client's current options, because the API replaces them as a whole. name is empty for a new client.
-func changeRADIUS(ctx context.Context, cmd *cobra.Command, c *client.Client, name string, change *api.ClientOptions) error {
-	if !slices.ContainsFunc(radiusFlagNames, cmd.Flags().Changed) {
+// changeRADIUS applies the flags to the client's current options, because the API replaces them as a whole. now is nil
+// if the client has none.
+func changeRADIUS(f *pflag.FlagSet, now *api.RADIUSOptions, change *api.ClientOptions) error {
+	if !usesRADIUS(f) {
 		return nil
 	}
 
-	options := new(api.RADIUSOptions)
-	if name != "" {
-		now, err := c.ClientByID(ctx, name)
-		if err != nil {
-			return err
-		}
-		options = cmp.Or(now.RADIUS.Value, options)
-	}
-
+	options := cmp.Or(now, new(api.RADIUSOptions))
 	change.RADIUS = api.To(options)
-	return readRADIUSFlags(cmd.Flags(), options)
+	return readRADIUSFlags(f, options)
 }
 
-func readRADIUSFlags(f *pflag.FlagSet, o *api.RADIUSOptions) error {
-	given := func(flag string) []string {
-		values, _ := f.GetStringArray(flag)
-		return slices.DeleteFunc(values, func(value string) bool { return value == "" })
-	}
-	for _, list := range []struct {
-		flag  string
-		parse func(string) (api.RADIUSAttribute, error)
-	}{{"vlan", parseVLAN}, {"radius-attribute", parseRADIUSAttribute}} {
-		if f.Changed(list.flag) {
-			o.Attributes = slices.DeleteFunc(o.Attributes, func(a api.RADIUSAttribute) bool { return (a.VLAN != 0) == (list.flag == "vlan") })
-		}
-
-		for _, text := range given(list.flag) {
-			a, err := list.parse(text)
-			if err != nil {
-				return err
-			}
-			o.Attributes = append(o.Attributes, a)
+func readRADIUSFlags(f *pflag.FlagSet, o *api.RADIUSOptions) (err error) {
+	for _, list := range radiusRuleLists {
+		if o.Attributes, err = list.edit(f, o.Attributes); err != nil {
+			return err
 		}
 	}
 
@@ -100,7 +78,7 @@ func readRADIUSFlags(f *pflag.FlagSet, o *api.RADIUSOptions) error {
 		o.ClassGroups, _ = f.GetString("class-groups")
 	}
 	if f.Changed("ssid") {
-		o.SSIDs = given("ssid")
+		o.SSIDs = givenValues(f, "ssid")
 	}
 
 	if port, _ := f.GetString("disconnect-port"); port == "none" || (port == "" && f.Changed("disconnect-port")) {
@@ -117,7 +95,7 @@ func readRADIUSFlags(f *pflag.FlagSet, o *api.RADIUSOptions) error {
 		o.Certificates = nil
 	}
 
-	for _, certificate := range given("radsec-certificate") {
+	for _, certificate := range givenValues(f, "radsec-certificate") {
 		fingerprint, err := radsecFingerprint(certificate)
 		if err != nil {
 			return err

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
@@ -31,6 +32,54 @@ func TestRADIUSFlags(t *testing.T) {
 		err := readRADIUSFlags(f, &o)
 		if got, _ := json.Marshal(o); (err != nil) != (want == "") || (err == nil && string(got) != want) {
 			t.Errorf("%s: %s, %v", flag, got, err)
+		}
+	}
+}
+
+func TestRADIUSRulesAreEditedOneByOne(t *testing.T) {
+	const before = "Crew=20 99 Crew=11:text=crew 11:text=all"
+	for flags, want := range map[string]string{
+		"--add-vlan=Guests=30 --add-vlan=Deck=40":  "Crew=20 Guests=30 Deck=40 99 Crew=11:text=crew 11:text=all",
+		"--add-vlan=crew=20":                       before,
+		"--add-vlan=Crew=21":                       "Crew=21 99 Crew=11:text=crew 11:text=all",
+		"--add-vlan=98":                            "Crew=20 98 Crew=11:text=crew 11:text=all",
+		"--remove-vlan=CREW=20":                    "99 Crew=11:text=crew 11:text=all",
+		"--remove-vlan=99 --add-vlan=Guests=30":    "Crew=20 Crew=11:text=crew 11:text=all Guests=30",
+		"--add-radius-attribute=Crew=11:text=more": "Crew=20 99 Crew=11:text=crew Crew=11:text=more 11:text=all",
+		"--add-radius-attribute=Crew=6:integer=7":  before + " Crew=6:integer=7",
+		"--remove-radius-attribute=11:text=all":    "Crew=20 99 Crew=11:text=crew",
+
+		"--remove-vlan=Crew=21":                 `"Crew=21" is not in the list ["Crew=20" "99"]`,
+		"--remove-radius-attribute=11:text=ALL": "is not in the list",
+		"--add-vlan=Crew":                       "must be GROUP=ID or ID",
+		"--vlan=1 --add-vlan=Crew=2":            "cannot be combined",
+	} {
+		f := pflag.NewFlagSet("", pflag.ContinueOnError)
+		radiusFlags(f)
+		defineRADIUSRuleEdits(f)
+		if err := f.Parse(strings.Fields(flags)); err != nil {
+			t.Fatal(err)
+		}
+
+		o := api.RADIUSOptions{Attributes: []api.RADIUSAttribute{
+			{Group: "Crew", VLAN: 20},
+			{VLAN: 99},
+			{Group: "Crew", Attribute: "11", Text: "crew"},
+			{Attribute: "11", Text: "all"},
+		}}
+		if err := readRADIUSFlags(f, &o); err != nil {
+			if !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: %v, want %s", flags, err, want)
+			}
+			continue
+		}
+
+		var rules []string
+		for _, rule := range o.Attributes {
+			rules = append(rules, radiusRuleText(rule))
+		}
+		if got := strings.Join(rules, " "); got != want {
+			t.Errorf("%s: %s, want %s", flags, got, want)
 		}
 	}
 }

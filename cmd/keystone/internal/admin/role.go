@@ -112,7 +112,7 @@ func roleCreateCommand() *cobra.Command {
 
 // builtInRoleNamed returns the built-in role that Keystone may rename to free this name. It returns nil in a script.
 func builtInRoleNamed(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) *api.Role {
-	if !iam.IsDelegationRole(iam.Fold(name)) {
+	if !cli.AtTerminal(cmd) || !iam.IsDelegationRole(iam.Fold(name)) {
 		return nil
 	}
 	if role := readBefore(ctx, cmd, iam.ScopeReadRoles, c.Role, iam.Fold(name)); role != nil && role.BuiltIn {

@@ -75,11 +75,15 @@ type siteValues struct {
 }
 
 func valuesOfSite(site api.Site) siteValues {
-	own := api.SiteSelection{Roles: site.Roles, Groups: site.Groups, Clients: site.Clients}
+	own := api.SiteSelection{Roles: site.Roles, Groups: site.Groups, Clients: site.Clients, AdminGroups: site.AdminGroups}
 	if site.Added != nil {
 		return siteValues{SiteSelection: *site.Added, variables: site.Variables, withProfile: own}
 	}
 	return siteValues{SiteSelection: own, variables: site.Variables, settings: site.Settings}
+}
+
+func valuesOfProfile(p api.SiteProfile) siteValues {
+	return siteValues{SiteSelection: p.SiteSelection, settings: p.Settings}
 }
 
 // selectionChange builds a change of a site from the flags. given reports whether any of these flags was set.

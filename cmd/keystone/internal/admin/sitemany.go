@@ -251,6 +251,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 			return fmt.Errorf("no site was changed, because the preview of the change failed for the site %s: %w", site.Name, err)
 		}
 
+		s.warnOfReplacedLists(site.Name+": ", valuesOfSite(site))
 		for _, line := range lossLines(preview) {
 			s.say("%s: %s", site.Name, line)
 			loses = true

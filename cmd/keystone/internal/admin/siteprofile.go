@@ -48,7 +48,7 @@ func siteProfileCreateCommand() *cobra.Command {
 
 // siteProfileChange builds a change of a profile from the flags. given reports whether any of these flags was set.
 func siteProfileChange(f *pflag.FlagSet, now api.SiteProfile) (spec api.SiteProfileSpec, given bool, err error) {
-	site, given, err := selectionChange(f, siteValues{SiteSelection: now.SiteSelection, settings: now.Settings})
+	site, given, err := selectionChange(f, valuesOfProfile(now))
 	spec = api.SiteProfileSpec{
 		Name:               site.Name,
 		Roles:              site.Roles,
@@ -155,6 +155,7 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 		return fmt.Errorf("the profile was not changed: %w", err)
 	}
 
+	s.warnOfReplacedLists("", valuesOfProfile(now))
 	spec.DropPeople = operator.PrintSiteLoss(s.cmd.ErrOrStderr(), loss)
 	if dryRun, _ := s.cmd.Flags().GetBool("dry-run"); dryRun {
 		return describe(s.cmd, loss, table.Row{"would anybody lose access at this profile's sites?", yes(spec.DropPeople)})

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
@@ -156,7 +158,7 @@ func updateSite(ctx context.Context, s siteCall) error {
 	}
 
 	s.showForReview(s.previewRows(preview))
-	s.warnOfReplacedLists(valuesOfSite(site).SiteSelection, spec)
+	s.warnOfReplacedLists("", valuesOfSite(site))
 
 	spec.DropPeople = preview.NeedsConfirmation
 	if spec.DropPeople {
@@ -187,18 +189,34 @@ func updateSite(ctx context.Context, s siteCall) error {
 	return s.printSite(changed)
 }
 
-// warnOfReplacedLists names the entries that --group, --role or --client drop, in case the operator meant to add one.
-func (s siteCall) warnOfReplacedLists(now api.SiteSelection, spec api.SiteSpec) {
+// warnOfReplacedLists names the entries that the flags will drop, in case the operator meant to add one. Each line
+// begins with prefix.
+func (s siteCall) warnOfReplacedLists(prefix string, now siteValues) {
+	f := s.cmd.Flags()
+	spec, _, _ := selectionChange(f, now) // the caller has checked the flags
 	warn := func(flag string, had, next []string) {
-		dropped := slices.DeleteFunc(slices.Clone(had), func(name string) bool {
-			return slices.ContainsFunc(next, func(kept string) bool { return strings.EqualFold(kept, name) })
-		})
-		if s.cmd.Flags().Changed(flag) && len(dropped) > 0 {
-			s.say("--%s replaces the whole list, so it removes %s. To add an entry and keep the existing entries, use --add-%[1]s.", flag, printable(strings.Join(dropped, ", ")))
+		dropped, _ := editEntries(had, nil, next, iam.Fold)
+		if !f.Changed(flag) || len(dropped) == 0 {
+			return
 		}
+
+		advice := ""
+		if f.Lookup("add-"+flag) != nil {
+			advice = fmt.Sprintf(" To add an entry and keep the existing entries, use --add-%s.", flag)
+		}
+		s.say("%s--%s replaces the whole list, so it removes %s.%s", prefix, flag, printable(strings.Join(dropped, ", ")), advice)
 	}
 
 	warn("group", now.Groups, spec.Groups.Value)
 	warn("role", now.Roles, spec.Roles.Value)
 	warn("client", now.Clients, spec.Clients.Value)
+	warn("admin-group", now.AdminGroups, spec.AdminGroups.Value)
+
+	names := func(pairs map[string]string) []string { return slices.Sorted(maps.Keys(pairs)) }
+	if cli.Cleared(f, "setting") {
+		warn("setting", names(now.settings), names(spec.Settings.Value))
+	}
+	if cli.Cleared(f, "var") {
+		warn("var", names(now.variables), names(spec.Variables.Value))
+	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
@@ -32,7 +33,7 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 	case limited && len(add) == 0:
 		return api.User{}, errors.New("--for and --until need --add, because you can set an end time only for roles that you add")
 	case f.Changed("set"):
-		return c.SetRoles(ctx, ref, append([]string{}, set...))
+		return replaceRoles(ctx, cmd, c, ref, set)
 	}
 
 	u, tag, err := c.UserVersion(ctx, ref)
@@ -60,6 +61,15 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 		}
 	}
 	return c.UpdateUser(ctx, u.ID, api.UpdateUserRequest{Roles: new(slices.Compact(kept)), RoleEnds: &ends})
+}
+
+func replaceRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string, roles []string) (api.User, error) {
+	before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.User, ref)
+	u, err := c.SetRoles(ctx, ref, append([]string{}, roles...))
+	if err == nil && before != nil {
+		printDroppedEntries(cmd, api.RolesRequest{Roles: before.Roles}, api.RolesRequest{Roles: u.Roles})
+	}
+	return u, err
 }
 
 // replacesEndOfRole tells whether a role that is added gets the end until. An exact end, from --until, replaces any
