@@ -258,7 +258,7 @@ func noteLostMemberships(m Meta, cmd Command, before *store.Reader, u iam.User, 
 		return
 	}
 
-	if update, isUpdate := cmd.(*UpdateUser); isUpdate && update.Inferred {
+	if infersLosses(cmd, before) {
 		losses.Inferred = m.Index
 	} else {
 		losses.Decided = m.Index

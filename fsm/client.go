@@ -143,6 +143,10 @@ func replaceClient(tx *store.Tx, m Meta, old iam.Client, n *iam.Client) (revoked
 		revokeIssued(tx, m, iam.RevokedClient, n.ClientID)
 	}
 	ends := endsLogins(old, *n) || (old.Active != n.Active && !m.Version.Predates(iam.RemovalsEndSignIns))
+	sparesKeys := ends && KeepsPeoplesKeys(m.Version, old, *n)
+	if sparesKeys {
+		sparePeoplesKeys(tx, m, old)
+	}
 	if ends {
 		n.SessionsFrom = m.Index
 	}
@@ -152,12 +156,20 @@ func replaceClient(tx *store.Tx, m Meta, old iam.Client, n *iam.Client) (revoked
 	}
 	if ends {
 		endSessionsOfClient(tx, m, n.ClientID)
-	} else if access.AdmitsFewer(&tx.Reader, &old, n) {
+	}
+	if (!ends || sparesKeys) && access.AdmitsFewer(&tx.Reader, &old, n) {
 		beginReview(tx, m, *n)
 		beginPeopleReview(tx, m, *n)
 	}
 	keepChangedAccess(tx, m, accessOfClient(old), accessOfClient(*n))
 	return revoked
+}
+
+// KeepsPeoplesKeys tells whether people's keys for a client outlast a change that ends its sessions. A key was never
+// sent to a redirect URI, and no grant has issued it.
+func KeepsPeoplesKeys(v iam.CommandVersion, old, n iam.Client) bool {
+	needsConsent := n.ThirdParty && !old.ThirdParty
+	return v.Has(iam.KeysOutlastSignInChanges) && old.Active == n.Active && !needsConsent
 }
 
 // sparePeoplesKeys lets people's keys for a client outlast the sessions that this command is about to end.

@@ -219,3 +219,23 @@ func (f feeding) revokeFedClient(c iam.Client, was, is iam.FedRow) {
 	_, _ = (&RevokeIssued{Client: c.ClientID}).apply(f.tx, m) // which refuses nothing
 	f.audit("client.revoked", c.ClientID)
 }
+
+// signOutFedClient is revokeFedClient for a change at the center that has ended no keys.
+func (f feeding) signOutFedClient(c iam.Client) {
+	m := f.signOutMeta()
+	sparePeoplesKeys(f.tx, m, c)
+	c.Generation, c.SessionsFrom = m.Index, m.Index
+	f.tx.PutClient(c)
+	revokeIssued(f.tx, m, iam.RevokedClient, c.ClientID)
+	endSessionsOfClient(f.tx, m, c.ClientID)
+	f.audit("client.revoked", c.ClientID)
+}
+
+// endSparedKeys ends the keys that the change from old to c has just spared, because the center has ended them too.
+func (f feeding) endSparedKeys(old, c iam.Client) {
+	if c.SessionsFrom == f.m.Index && KeepsPeoplesKeys(f.m.Version, old, c) {
+		marks := f.tx.RuleMarks(c.ID)
+		marks.APIKeys = f.m.Index
+		f.tx.PutRuleMarks(marks)
+	}
+}

@@ -363,9 +363,19 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	replaceClient(tx, f.signOutMeta(), old, &c)
 	grantedToClient(tx, m, old, c)
 
-	if was.Sessions != row.Sessions && c.SessionsFrom != m.Index {
+	isSignedOut := was.Sessions != row.Sessions
+	keysStay := row.KeysStay && was.Sessions.Epoch == row.Sessions.Epoch
+	if isSignedOut && !keysStay {
+		f.endSparedKeys(old, c)
+	}
+
+	needsSignOut := isSignedOut && c.SessionsFrom != m.Index
+	switch {
+	case needsSignOut && keysStay:
+		f.signOutFedClient(c)
+	case needsSignOut:
 		f.revokeFedClient(c, was, *memo)
-	} else if was.Tokens != row.Tokens {
+	case was.Tokens != row.Tokens:
 		revokeAccessTokens(tx, m, c)
 	}
 

@@ -77,6 +77,7 @@ func replaceGroup(tx *store.Tx, m Meta, old, g iam.Group) error {
 		tx.PutGroup(g)
 	}
 
+	noteGroupHandedOver(tx, m, old, g)
 	old.ID = g.ID // also of a new group: an import can bring back the id of a deleted one
 	keepChangedAccess(tx, m, accessOfGroup(old), accessOfGroup(g))
 	granted(tx, m, "group.roles_changed", g.ID.String(), difference(old.Roles, g.Roles, roleName(tx)))

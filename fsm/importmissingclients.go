@@ -21,11 +21,14 @@ func (b *importing) suspendMissingClient(old, c iam.Client) {
 
 // settleKeysOfReturnedClient is called before c replaces the suspended client old.
 func (b *importing) settleKeysOfReturnedClient(old, c iam.Client) {
+	enabled := old
+	enabled.Active = true
+
 	switch {
 	case old.Active: // an administrator has enabled it meanwhile
 	case !c.Active:
 		endCredentials(b.tx, b.m, c.ID, access.ClientRevoked)
-	case !endsLogins(old, c):
+	case !endsLogins(old, c), KeepsPeoplesKeys(b.m.Version, enabled, c):
 		sparePeoplesKeys(b.tx, b.m, old)
 	}
 }

@@ -62,6 +62,7 @@ func (c *PutProvider) apply(tx *store.Tx, m Meta) (any, error) {
 	p.Faults, p.Outages = old.Faults, old.Outages
 	p.HasInherited = !m.Version.Predates(iam.ProvidersOwnAccounts) && p.MayOwnAccounts() && (old.HasInherited || !exists)
 	p.RefreshListsGroups = old.RefreshListsGroups && p.GroupsClaim == old.GroupsClaim && p.ClientID == old.ClientID
+	p.RemovedRules = rulesRemovedByChange(m, old, p)
 	p.Brake = old.Brake
 	p.Brake.Confirmed = false // other people may be missing with the new settings
 	if exists {
@@ -280,8 +281,8 @@ func removeLinks(tx *store.Tx, m Meta, u *iam.User) {
 }
 
 // ContinueSignOut ends more of the sessions that a provider has opened, if PutProvider found too many for one command.
-// It is repeated until the provider's SignOut is nil. Invariant: none of these sessions can be continued in the
-// meantime.
+// After those, it takes the memberships of removed rules. It is repeated until the provider has no unfinished change.
+// Invariant: none of these sessions can be continued in the meantime; one administrator remains.
 type ContinueSignOut struct {
 	Provider iam.ID `cbor:"1,keyasint"`
 }
@@ -298,8 +299,12 @@ func (*ContinueSignOut) event() Event { return Event{} }
 func (*ContinueSignOut) Validate() error { return nil }
 
 func (c *ContinueSignOut) apply(tx *store.Tx, m Meta) (any, error) {
-	if p, ok := tx.Provider(c.Provider); ok && p.SignOut != nil {
+	switch p, _ := tx.Provider(c.Provider); {
+	case p.SignOut != nil:
 		p.SignOut = advanceSignOut(tx, m, p, *p.SignOut)
+		tx.PutProvider(p)
+	case p.RemovedRules != nil:
+		p.RemovedRules = advanceRemovedRules(tx, m, p)
 		tx.PutProvider(p)
 	}
 	return nil, nil

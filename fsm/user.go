@@ -164,6 +164,8 @@ type UpdateUser struct {
 	Resume bool `cbor:"1180,keyasint,omitempty"`
 	// Inferred says that the user loses roles or groups only because their provider no longer shows these groups.
 	Inferred bool `cbor:"1190,keyasint,omitempty"`
+	// Answer is set if the roles and groups follow a provider. It limits those that the user gains.
+	Answer *MembershipAnswer `cbor:"1720,keyasint,omitempty" since:"12"`
 	// Reported is set if the email address follows another system.
 	Reported *AddressReport `cbor:"185,keyasint,omitempty"`
 	// EndsLockDown allows enabling a locked-down user, whose credentials were replaced or have not been stolen.
@@ -197,6 +199,9 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.StillLockedDown()
 	}
 	u := c.User
+	if c.Answer != nil {
+		u = c.Answer.Limit(&tx.Reader, old, u)
+	}
 	u.PasswordHash, u.PasswordChangedAt, u.PreviousHashes = old.PasswordHash, old.PasswordChangedAt, old.PreviousHashes
 	u.LockedUntil, u.LastLogin, u.Seen, u.CreatedAt, u.ConfirmedApart = old.LockedUntil, old.LastLogin, old.Seen, old.CreatedAt, old.ConfirmedApart
 	u.Holder, u.SignInAddresses, u.HeldStreak = old.Holder, old.SignInAddresses, old.HeldStreak

@@ -68,6 +68,7 @@ func (c *Activate) Validate() error {
 // apply starts a sweep for rows left by older versions. It need not store the version, which is recorded for every entry.
 func (*Activate) apply(tx *store.Tx, m Meta) (any, error) {
 	tx.BeginSweep(0)
+	noteRulesRemovedEarlier(tx, m)
 	if m.Version == iam.CommandVersion(iam.ProvisionersAreRecorded) { // all older data passes through OldestVersion
 		presumeProvisioners(tx, m)
 	}

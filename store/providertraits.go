@@ -16,7 +16,7 @@ const (
 	IsListed           ProviderTrait = iota + 1 // see iam.Provider.IsListed; at most iam.MaxListedProviders
 	IsDirectory                                 // of the kind iam.ProviderLDAP
 	HasFaults                                   // and is enabled
-	IsSigningOut                                // it has an iam.ProviderSignOut
+	IsSigningOut                                // see iam.Provider.HasUnfinishedChange
 	AwaitsInheritance                           // see the method of iam.Provider
 	LinksAutomatically                          // see the method of iam.Provider; and is enabled
 	MayOwnAccounts                              // see the method of iam.Provider
@@ -32,7 +32,7 @@ func traitKeys(p *iam.Provider) (keys [][]byte) {
 	add(IsListed, p.IsListed())
 	add(IsDirectory, p.Kind == iam.ProviderLDAP)
 	add(HasFaults, p.Faults != 0 && !p.Disabled)
-	add(IsSigningOut, p.SignOut != nil)
+	add(IsSigningOut, p.HasUnfinishedChange())
 	add(AwaitsInheritance, p.AwaitsInheritance())
 	add(LinksAutomatically, p.LinksAutomatically() && !p.Disabled)
 	add(MayOwnAccounts, p.MayOwnAccounts())

@@ -85,6 +85,11 @@ func KeysValidFrom(r *store.Reader, client *iam.Client) uint64 {
 	return max(client.SessionsFrom, marks.APIKeys)
 }
 
+// SparedPeoplesKeys tells whether people's keys have outlasted the last end of a client's sessions.
+func SparedPeoplesKeys(r *store.Reader, client *iam.Client) bool {
+	return client.SessionsFrom != 0 && r.RuleMarks(client.ID).Returned == client.SessionsFrom
+}
+
 // HasApplicationOfKey tells whether a user's roles and groups open the application that their key is for, if it is for one.
 func HasApplicationOfKey(r *store.Reader, u iam.User, k iam.APIKey) bool {
 	client := ClientNamed(r, k.ClientID)

@@ -169,6 +169,8 @@ type FedClient struct {
 	Secrets uint64 `cbor:"430,keyasint,omitempty"`
 
 	Lapses ClientLapses `cbor:"1191,keyasint,omitzero"`
+	// KeysStay says that the last change of Sessions has ended none of people's keys. Lapses has the earlier ones that did.
+	KeysStay bool `cbor:"1720,keyasint,omitempty" since:"12"`
 }
 
 // FedUser is a person in a feed. It has nothing that a sign-in changes.

@@ -90,6 +90,7 @@ var ProviderFields = Fields[Provider]{
 	{Go: "CreatedAt"},
 	{Go: "Version"},
 	{Go: "SignOut"},
+	{Go: "RemovedRules"},
 	{Go: "Brake"},
 	{Go: "Faults"},
 	{Go: "Outages"},

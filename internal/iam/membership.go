@@ -42,6 +42,22 @@ type MembershipTerms struct {
 	Until    Time             `cbor:"4,keyasint,omitempty"` // 0 = no end
 }
 
+// RemovedRules is the progress of taking the memberships whose rule a provider has lost. It always covers every role
+// without a rule, but only the groups that it names.
+type RemovedRules struct {
+	IDs       []ID `cbor:"1,keyasint,omitempty"` // of the roles and groups that the rules gave
+	AllGroups bool `cbor:"2,keyasint,omitempty"` // the provider has stopped filling groups
+	After     ID   `cbor:"3,keyasint,omitzero"`  // the last user who is done
+}
+
+// With adds removed rules to those of r, which may be nil. The result begins with the first user again.
+func (r *RemovedRules) With(ids []ID, allGroups bool) *RemovedRules {
+	if r == nil {
+		r = new(RemovedRules)
+	}
+	return &RemovedRules{IDs: SortedIDs(slices.Concat(r.IDs, ids)), AllGroups: r.AllGroups || allGroups}
+}
+
 // EndedAt tells whether the membership is over at that instant.
 func (t MembershipTerms) EndedAt(now Time) bool { return t.Until != 0 && t.Until <= now }
 

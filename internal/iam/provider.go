@@ -57,6 +57,8 @@ type Provider struct {
 	Version   uint64 `cbor:"16,keyasint"` // log index of the last change
 	// SignOut is set while sessions that the provider has opened are being ended. Only the state machine writes it.
 	SignOut *ProviderSignOut `cbor:"50,keyasint,omitempty"`
+	// RemovedRules is set while people lose the memberships of removed rules. Only the state machine writes it.
+	RemovedRules *RemovedRules `cbor:"1720,keyasint,omitzero" since:"12"`
 	// Brake is left over from command version 7, and holds nobody back.
 	Brake LeaverBrake `cbor:"1180,keyasint,omitzero"`
 	// Faults are those of a directory at its last check. Only the state machine writes them.
@@ -65,6 +67,9 @@ type Provider struct {
 
 // Revision is the id and the version of the row.
 func (p Provider) Revision() (ID, uint64) { return p.ID, p.Version }
+
+// HasUnfinishedChange tells whether a change of the provider has yet to reach some of its people.
+func (p Provider) HasUnfinishedChange() bool { return p.SignOut != nil || p.RemovedRules != nil }
 
 // OpenToAnybody tells whether the provider is a public service at which anybody can get an account that Keystone accepts.
 func (p Provider) OpenToAnybody() bool {

@@ -49,8 +49,8 @@ type RuleMarks struct {
 	Provisioners Provisioners `cbor:"371,keyasint,omitzero"`
 	// CenterRestored, of the settings, is the log index before which a restore of this site's center has suspended keys.
 	CenterRestored uint64 `cbor:"1195,keyasint,omitempty"`
-	// Returned is the SessionsFrom that a client got when it returned to this site, after a restore of the center, or during a reload of
-	// its source. That one ends no keys.
+	// Returned is the SessionsFrom that a client got when it returned to this site, after a restore of the center, during a reload of
+	// its source, or when it lost a redirect URI or a grant type. That one ends no keys.
 	Returned uint64 `cbor:"1191,keyasint,omitempty"`
 	// Unvouched says that the audit log has announced that no provider vouches for a user. One provider can have too many users for the
 	// command that changes it, so the state before a command does not tell.

@@ -8,8 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// FinishSignOut returns when the sessions that a provider's change has withdrawn have ended on every node. Call it
-// before confirming a change that has left the provider's SignOut set.
+// FinishSignOut returns when the sessions and memberships that a provider's change has withdrawn have ended on every
+// node. Call it before confirming a change that is unfinished.
 func (s *State) FinishSignOut(ctx context.Context, origin fsm.Origin, provider iam.ID) error {
 	origin.RequestID = iam.ID{} // each step has its own outcome
 	for {
@@ -19,7 +19,7 @@ func (s *State) FinishSignOut(ctx context.Context, origin fsm.Origin, provider i
 		}
 
 		// Propose even if nothing is left. The leader may have taken the last step, which other nodes may not know yet.
-		if _, err := s.Propose(ctx, origin, &fsm.ContinueSignOut{Provider: provider}); err != nil || p.SignOut == nil {
+		if _, err := s.Propose(ctx, origin, &fsm.ContinueSignOut{Provider: provider}); err != nil || !p.HasUnfinishedChange() {
 			return err
 		}
 	}

@@ -85,7 +85,7 @@ func (s *Service) askDirectories(ctx context.Context, a Attempt, user iam.User) 
 func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, known bool, v verdict) (iam.User, fsm.Proof, error) {
 	theirs, ok, err := iam.User{}, false, error(nil)
 	if v.right {
-		theirs, ok, err = s.findOrCreateAccount(ctx, a.Origin, v, known)
+		theirs, ok, err = s.findOrCreateAccount(ctx, a.Origin, &v, known)
 	}
 
 	switch {
@@ -115,18 +115,16 @@ func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, kno
 	if s.losesAllGroups(link, v.found) && (s.hidesGroups(ctx, v.provider) || !s.isStillInNoGroup(ctx, v.provider, v.found)) {
 		return iam.User{}, fsm.Proof{}, errDirectoryUnavailable()
 	}
-	if theirs, _, err = s.recordAnswer(ctx, &fsm.FollowDirectory{Link: link, AskedAfter: v.askedAfter}, v.found, a.Password); err != nil {
+
+	news := &fsm.FollowDirectory{Link: link, AskedAfter: v.askedAfter}
+	if theirs, _, err = s.recordAnswer(ctx, news, v.found, a.Password); err != nil {
 		return iam.User{}, fsm.Proof{}, err
 	}
 	if err := s.mayLogIn(a.Origin, theirs); err != nil {
 		return iam.User{}, fsm.Proof{}, err
 	}
 
-	inferred := s.lossIsInferred(ctx, v.provider, theirs, v.found)
-	if err := s.takeGroups(ctx, a.Origin, theirs.ID, v.provider, v.found.Groups, inferred); err != nil {
-		return iam.User{}, fsm.Proof{}, err
-	}
-	if theirs, err = s.takeRoles(ctx, a.Origin, theirs, v.provider, v.found.Roles, inferred); err == nil {
+	if theirs, err = s.takeMembershipsAtSignIn(ctx, a.Origin, theirs, v, news.AskedAfter); err == nil {
 		theirs, err = s.takeNames(ctx, a.Origin, theirs, v.provider, v.found)
 	}
 	if err == nil {
@@ -143,11 +141,32 @@ func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, kno
 	return theirs, fsm.Proof{Method: fsm.ByProvider, Provider: v.provider.ID, Subject: v.found.Subject}, err
 }
 
+// takeMembershipsAtSignIn applies the groups and roles of a verdict, and returns the user as they are then.
+func (s *Service) takeMembershipsAtSignIn(
+	ctx context.Context, o fsm.Origin, u iam.User, v verdict, askedAfter uint64,
+) (iam.User, error) {
+	answer := &membershipAnswer{provider: v.provider, askedAfter: askedAfter}
+	answer.inferred = s.lossIsInferred(ctx, v.provider, u, v.found)
+
+	err := s.takeGroups(ctx, o, u.ID, answer, v.found.Groups)
+	if err == nil {
+		err = s.takeRoles(ctx, o, u.ID, answer, v.found.Roles)
+	}
+	if err == nil && answer.withheld { // a round can wait for the next one, but this session begins now
+		err = s.FollowDirectory(ctx, u.ID)
+	}
+	if err != nil {
+		return u, err
+	}
+	return s.UserByID(u.ID)
+}
+
 // findOrCreateAccount returns the account of a person whose password a directory has accepted. It creates the account
 // if there is none and the provider allows sign-up. ok is false if the person must be refused. An account that merely
 // has the same name or email address is somebody else's, unless SCIM has created it and the directory's addresses are
-// trusted. nameTaken says that an account has the name that was entered.
-func (s *Service) findOrCreateAccount(ctx context.Context, o fsm.Origin, v verdict, nameTaken bool) (user iam.User, ok bool, err error) {
+// trusted. nameTaken says that an account has the name that was entered. Creating or linking an account does not
+// outdate the verdict.
+func (s *Service) findOrCreateAccount(ctx context.Context, o fsm.Origin, v *verdict, nameTaken bool) (user iam.User, ok bool, err error) {
 	user, ok, err = state.Find(ctx, s.State, func(r *store.Reader) (iam.User, bool) {
 		link, _ := r.LinkBySubject(v.provider.ID, v.found.Subject)
 		return r.User(link.User)
@@ -158,7 +177,9 @@ func (s *Service) findOrCreateAccount(ctx context.Context, o fsm.Origin, v verdi
 
 	id, linked, err := s.LinkProvisioned(ctx, o, v.provider, v.found.Identity)
 	if linked {
-		return state.Find(ctx, s.State, func(r *store.Reader) (iam.User, bool) { return r.User(id) })
+		user, ok, err = state.Find(ctx, s.State, func(r *store.Reader) (iam.User, bool) { return r.User(id) })
+		v.askedAfter = max(v.askedAfter, user.Version)
+		return user, ok, err
 	}
 	if err != nil || nameTaken || !v.provider.SignUp {
 		return user, false, err
@@ -175,53 +196,17 @@ func (s *Service) findOrCreateAccount(ctx context.Context, o fsm.Origin, v verdi
 		s.Federation.Log.Warn("cannot create an account for a user of an LDAP directory", "provider", v.provider.Name, "error", err)
 		return user, false, nil
 	}
+
+	v.askedAfter = max(v.askedAfter, user.Version)
 	return user, err == nil, err
 }
 
-// takeRoles gives an account the roles that are mapped to its directory groups, and removes the other mapped roles.
-// Roles that no group is mapped to stay.
-func (s *Service) takeRoles(ctx context.Context, o fsm.Origin, user iam.User, p iam.Provider, roles []iam.ID, inferred bool) (iam.User, error) {
-	if err := s.State.Read(func(r *store.Reader) error { // a group may still stand for a deleted role
-		roles = slices.DeleteFunc(slices.Clone(roles), func(id iam.ID) bool { _, exists := r.Role(id); return !exists })
-		return nil
-	}); err != nil {
-		return user, err
-	}
-
-	next := func(u iam.User) []iam.ID {
-		kept := slices.DeleteFunc(slices.Clone(u.Roles), access.AccountOwner{Provider: p}.DecidesRole)
-		for _, role := range roles {
-			if !slices.Contains(kept, role) {
-				kept = append(kept, role)
-			}
-		}
-		return kept
-	}
-
-	same := func(a, b []iam.ID) bool {
-		return len(a) == len(b) && !slices.ContainsFunc(a, func(id iam.ID) bool { return !slices.Contains(b, id) })
-	}
-	if same(next(user), user.Roles) {
-		return user, nil
-	}
-
-	return s.editMemberships(ctx, o, user.ID, inferred, func(u *iam.User) error {
-		u.Roles = next(*u)
-		return nil
-	})
-}
-
 // editAsSystem changes a user's row with the system as the actor, because users don't give permissions to themselves.
-func (s *Service) editAsSystem(ctx context.Context, o fsm.Origin, id iam.ID, change func(*iam.User) error) (iam.User, error) {
-	return s.editMemberships(ctx, o, id, false, change)
-}
-
-// editMemberships is editAsSystem for a change that may take roles or groups. inferred is as in fsm.UpdateUser.
-func (s *Service) editMemberships(ctx context.Context, o fsm.Origin, id iam.ID, inferred bool, change func(*iam.User) error) (changed iam.User, err error) {
+func (s *Service) editAsSystem(ctx context.Context, o fsm.Origin, id iam.ID, change func(*iam.User) error) (changed iam.User, err error) {
 	o.Actor, o.RequestID = iam.ActorSystem, iam.ID{}
 	res, err := state.Edit(ctx, s.State, o, func() (iam.User, error) { return s.UserByID(id) }, state.AnyVersion, func(u iam.User) (fsm.Command, error) {
 		err := change(&u)
-		return &fsm.UpdateUser{User: u, IfVersion: u.Version, Inferred: inferred}, err
+		return &fsm.UpdateUser{User: u, IfVersion: u.Version}, err
 	})
 	if err == nil {
 		err = res.Decode(&changed)

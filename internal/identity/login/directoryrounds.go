@@ -75,41 +75,14 @@ func (s *Service) askAbout(ctx context.Context, round directoryRound, choose fun
 
 		for _, account := range accounts {
 			if standing, told := standings[account.Link.Subject]; told {
-				err = cmp.Or(err, s.applyStandingOfRound(ctx, account, standing, askedAfter))
+				_, _, problem := s.applyStanding(ctx, account, standing, askedAfter)
+				err = cmp.Or(err, problem)
 			}
 		}
 
 		round.failed[provider] = cmp.Or(round.failed[provider], err)
 	}
 	return nil
-}
-
-// applyStandingOfRound asks again about an account that has changed since the round's question. A refresh may have
-// taken a role or a group by a newer answer, and the older one would give it back.
-func (s *Service) applyStandingOfRound(
-	ctx context.Context, account access.AccountOwner, standing federation.Standing, askedAfter uint64,
-) error {
-	var user iam.User
-	var index uint64
-	if err := s.State.Read(func(r *store.Reader) error {
-		user, _ = r.User(account.Link.User)
-		index = r.Index()
-		return nil
-	}); err != nil {
-		return err
-	}
-
-	var problem error
-	if user.Version > askedAfter {
-		var standings map[string]federation.Standing
-		standings, problem = s.askStandings(ctx, account)
-		if newer, told := standings[account.Link.Subject]; told {
-			standing, askedAfter = newer, index
-		}
-	}
-
-	_, _, err := s.applyStanding(ctx, account, standing, askedAfter)
-	return cmp.Or(problem, err)
 }
 
 // faultsShownBy returns what a directory hides, according to the results of askStandings.

@@ -112,9 +112,10 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 		}
 
 		signedIn = signedIn && !user.LeftDirectory
-		inferred := standing.Present && s.lossIsInferred(ctx, asked.Provider, user, standing.Found)
-		_, err = s.takeRoles(ctx, system, user, asked.Provider, standing.Roles, inferred)
-		err = cmp.Or(err, s.takeGroups(ctx, system, user.ID, asked.Provider, standing.Groups, inferred))
+		memberships := &membershipAnswer{provider: asked.Provider, askedAfter: news.AskedAfter}
+		memberships.inferred = standing.Present && s.lossIsInferred(ctx, asked.Provider, user, standing.Found)
+		err = s.takeRoles(ctx, system, user.ID, memberships, standing.Roles)
+		err = cmp.Or(err, s.takeGroups(ctx, system, user.ID, memberships, standing.Groups))
 	}
 
 	if iam.CodeOf(err) == iam.Conflict { // the last administrator cannot lose the role, and must not use it
@@ -131,7 +132,8 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 	return standing.Present, newPassword, err
 }
 
-// recordAnswer stores a directory's answer if it is news, and returns the user as they are then.
+// recordAnswer stores a directory's answer if it is news, and returns the user as they are then. If that changes the
+// account, AskedAfter moves past the change, so that the answer does not outdate itself.
 // accepted is the password that the directory has just accepted, or "".
 func (s *Service) recordAnswer(ctx context.Context, answer *fsm.FollowDirectory, found federation.Found, accepted string) (user iam.User, newPassword bool, err error) {
 	answer.Stamp = found.Stamp
@@ -148,8 +150,14 @@ func (s *Service) recordAnswer(ctx context.Context, answer *fsm.FollowDirectory,
 	if err != nil || !changes {
 		return user, false, err
 	}
-	if _, err = s.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, answer); err == nil {
+
+	wasCurrent := user.Version <= answer.AskedAfter
+	res, err := s.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, answer)
+	if err == nil {
 		user, err = s.UserByID(user.ID)
+	}
+	if wasCurrent && user.Version == res.Index {
+		answer.AskedAfter = max(answer.AskedAfter, res.Index)
 	}
 	return user, newPassword, err
 }

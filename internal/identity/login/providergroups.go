@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -22,11 +23,14 @@ import (
 // other groups. A provider never fills a local group that merely has the same name: whoever can name groups at the
 // provider must not get that group's permissions.
 func (s *Service) TakeGroups(ctx context.Context, o fsm.Origin, id iam.ID, p iam.Provider, named []federation.Group) error {
-	return s.takeGroups(ctx, o, id, p, named, len(named) == 0) // the claim may be misspelled, or left out for its size
+	answer := &membershipAnswer{provider: p, askedAfter: math.MaxUint64}
+	answer.inferred = len(named) == 0 // the claim may be misspelled, or left out for its size
+	return s.takeGroups(ctx, o, id, answer, named)
 }
 
-// takeGroups is TakeGroups for a caller who knows whether a loss is inferred, as in fsm.UpdateUser.
-func (s *Service) takeGroups(ctx context.Context, o fsm.Origin, id iam.ID, p iam.Provider, named []federation.Group, inferred bool) error {
+// takeGroups is TakeGroups for a caller who knows more about the answer.
+func (s *Service) takeGroups(ctx context.Context, o fsm.Origin, id iam.ID, a *membershipAnswer, named []federation.Group) error {
+	p := a.provider
 	if !p.SyncGroups {
 		return nil
 	}
@@ -37,26 +41,10 @@ func (s *Service) takeGroups(ctx context.Context, o fsm.Origin, id iam.ID, p iam
 		return err
 	}
 
-	same := false
-	regroup := func(u *iam.User) error {
-		return s.State.Read(func(r *store.Reader) error {
-			others := slices.DeleteFunc(slices.Clone(u.Groups), func(id iam.ID) bool { g, _ := r.Group(id); return g.Provider == p.ID })
-			next := iam.SortedIDs(append(others, fillableGroups(r, p, *u, theirs)...))
-			same, u.Groups = slices.Equal(next, u.Groups), next
-			return nil
-		})
-	}
-
-	user, err := s.UserByID(id)
-	if err == nil {
-		err = regroup(&user)
-	}
-	if err != nil || same {
-		return err
-	}
-
-	_, err = s.editMemberships(ctx, o, id, inferred, regroup)
-	return err
+	return s.takeMemberships(ctx, o, id, a, func(r *store.Reader, u *iam.User) {
+		others := slices.DeleteFunc(slices.Clone(u.Groups), func(id iam.ID) bool { g, _ := r.Group(id); return g.Provider == p.ID })
+		u.Groups = iam.SortedIDs(append(others, fillableGroups(r, p, *u, theirs)...))
+	})
 }
 
 // fillableGroups returns those of a provider's groups in which it may have the user. An organization's provider fills

@@ -56,8 +56,10 @@ func (m *miraAtAcme) takeGroups(names ...string) {
 		named = append(named, federation.Group{Key: name})
 	}
 
-	p := m.acme
+	var p iam.Provider
+	m.read(func(r *store.Reader) { p, _ = r.Provider(m.acme.ID) })
 	p.SyncGroups = true
+	m.Must(m.t, &fsm.PutProvider{Provider: p})
 	m.must(m.people.TakeGroups(m.t.Context(), fsm.Origin{}, m.id, p, named))
 }
 

@@ -56,8 +56,9 @@ func (s *Service) rehearseStanding(ctx context.Context, account access.AccountOw
 		return err
 	}
 
-	inferred := s.lossIsInferred(ctx, account.Provider, user, standing.Found)
-	if _, err := s.takeRoles(ctx, system, user, account.Provider, standing.Roles, inferred); err != nil {
+	answer := &membershipAnswer{provider: account.Provider, askedAfter: math.MaxUint64}
+	answer.inferred = s.lossIsInferred(ctx, account.Provider, user, standing.Found)
+	if err := s.takeRoles(ctx, system, user.ID, answer, standing.Roles); err != nil {
 		return err
 	}
 
@@ -72,5 +73,5 @@ func (s *Service) rehearseStanding(ctx context.Context, account access.AccountOw
 	}); err != nil {
 		return err
 	}
-	return s.takeGroups(ctx, system, user.ID, account.Provider, known, inferred)
+	return s.takeGroups(ctx, system, user.ID, answer, known)
 }

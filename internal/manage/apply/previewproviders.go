@@ -93,6 +93,6 @@ func writtenProviders(fork *resource.Service) (written []iam.ID) {
 // mayAnswerDifferently tells whether a change affects whom a provider admits, or which groups it gives.
 func mayAnswerDifferently(old, p iam.Provider) bool {
 	otherAccount := old.Issuer != p.Issuer || old.ClientID != p.ClientID || !bytes.Equal(old.Secret, p.Secret)
-	otherGroups := old.SyncGroups != p.SyncGroups || old.GroupsClaim != p.GroupsClaim
+	otherGroups := p.SyncGroups && (!old.SyncGroups || old.GroupsClaim != p.GroupsClaim)
 	return otherAccount || otherGroups || !reflect.DeepEqual(old.Directory, p.Directory) || access.AdmitsFewerOrganizations(old, p)
 }

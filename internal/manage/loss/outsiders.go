@@ -33,6 +33,8 @@ func DescribeProviderChanges(before, after *store.Reader, written []iam.ID, by i
 		}
 
 		isLimited := !next.Disabled && access.AdmitsFewerOrganizations(old.WithOwnTenant(), next.WithOwnTenant())
+		warnings = append(warnings, DescribeKeptAdministrators(after, next, by)...)
+
 		isWithdrawn := !exists || (next.Disabled && !old.Disabled)
 		if isLimited || isWithdrawn {
 			warnings = append(warnings, warnOfOutsiders(next, remainingOutsiders(before, after, next), by)...)

@@ -59,7 +59,16 @@ func (s *Service) planClient(ctx context.Context, by iam.Permissions, old iam.Cl
 	}
 
 	p, err := s.planClientRow(old, next, clientSecrets{spec.ClientSecret, newBearer}, scopes)
-	if err == nil && len(p.Differences) == 0 && spec.IsActive.Sent && !next.Active {
+	if err != nil {
+		return nil, err
+	}
+
+	describeCredentials := p.describeEnded
+	p.describeEnded = func(written iam.Client) []string {
+		return append(describeCredentials(written), s.describeDroppedOutsiders(by, old, written)...)
+	}
+
+	if len(p.Differences) == 0 && spec.IsActive.Sent && !next.Active {
 		err = s.planLastingDisabling(p)
 	}
 	return p, err
@@ -152,7 +161,9 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 		p.missingKeys = s.missingKeys(next)
 	}
 
-	p.describeEnded = func(written iam.Client) []string { return endedByClientChange(old, written) }
+	p.describeEnded = func(written iam.Client) []string {
+		return endedByClientChange(s.State.CommandVersion(), old, written)
+	}
 	p.command = func(ctx context.Context, o fsm.Origin) (fsm.Command, error) {
 		err := cmp.Or(s.checkRADIUSNetworks(ctx, old, next), s.createBuiltIn(ctx, o, scopes))
 		if err == nil && secrets.workloadBearer != "" {
@@ -277,7 +288,7 @@ func (s *Service) RotateSecret(ctx context.Context, e Edit, clientID, own string
 		return nil, err
 	}
 
-	done.Ended = endedByClientChange(before, done.Row)
+	done.Ended = endedByClientChange(s.State.CommandVersion(), before, done.Row)
 	return done, nil
 }
 

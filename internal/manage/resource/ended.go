@@ -12,7 +12,7 @@ import (
 
 // endedByClientChange returns a sentence for each kind of credential that a change ends. next is the row as it was
 // written.
-func endedByClientChange(old, next iam.Client) []string {
+func endedByClientChange(v iam.CommandVersion, old, next iam.Client) []string {
 	isRepeated := next.Version <= old.Version // a retry with an idempotency key, so old already has the change
 	if old.ID.IsZero() || isRepeated {
 		return nil
@@ -20,7 +20,7 @@ func endedByClientChange(old, next iam.Client) []string {
 
 	ended := endedSecrets(old, next)
 	if old.Active { // a disabled client has already lost all access
-		ended = append(ended, endedAccess(old, next)...)
+		ended = append(ended, endedAccess(v, old, next)...)
 	}
 
 	for i, what := range ended {
@@ -43,7 +43,7 @@ func endedSecrets(old, next iam.Client) (ended []string) {
 	return ended
 }
 
-func endedAccess(old, next iam.Client) (ended []string) {
+func endedAccess(v iam.CommandVersion, old, next iam.Client) (ended []string) {
 	if next.Protocol == iam.ProtocolSCIM { // it has no tokens, and nobody signs in to it
 		return nil
 	}
@@ -66,8 +66,15 @@ func endedAccess(old, next iam.Client) (ended []string) {
 		peoplesAccess = "sessions and " + peoplesKeys
 	}
 
+	endsSessions := next.SessionsFrom != old.SessionsFrom
+	keepsKeys := fsm.KeepsPeoplesKeys(v, old, next)
+	if endsSessions && keepsKeys {
+		ended = append(ended, "everybody's sessions for it")
+		peoplesAccess = peoplesKeys
+	}
+
 	switch {
-	case next.SessionsFrom != old.SessionsFrom:
+	case endsSessions && !keepsKeys:
 		ended = append(ended, "everybody's "+peoplesAccess+" for it")
 	case iam.AdmitsFewer(&old, &next):
 		ended = append(ended, "the "+peoplesAccess+" for it that don't meet its new access rules")

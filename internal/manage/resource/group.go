@@ -65,6 +65,10 @@ func (s *Service) planGroup(ctx context.Context, by iam.Permissions, old iam.Gro
 	p.command = func(context.Context, fsm.Origin) (fsm.Command, error) {
 		return &fsm.PutGroup{Group: p.Row, IfVersion: old.Version, Posix: posix}, nil
 	}
+
+	if !old.Provider.IsZero() && !p.Row.Provider.IsZero() && old.Provider != p.Row.Provider {
+		p.finish = func(ctx context.Context, o fsm.Origin) error { return s.State.FinishSignOut(ctx, o, old.Provider) }
+	}
 	return p, err
 }
 

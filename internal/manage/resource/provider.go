@@ -155,7 +155,7 @@ func (s *Service) planProvider(ctx context.Context, by iam.Permissions, old iam.
 	}
 
 	p.finish = func(ctx context.Context, o fsm.Origin) error {
-		if p.Row.SignOut == nil {
+		if !p.Row.HasUnfinishedChange() {
 			return nil
 		}
 		return s.State.FinishSignOut(ctx, o, p.Row.ID)

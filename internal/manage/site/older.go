@@ -52,3 +52,12 @@ func restrictionOf(c iam.FeedChange) string {
 func isUnknownNeed(need string) bool {
 	return !slices.ContainsFunc(restrictions, func(r restriction) bool { return r.need == need })
 }
+
+// forgetThatKeysStay is for a site whose cluster does not have command version 12 yet, and so can't store the field.
+func forgetThatKeysStay(part iam.FeedPart) {
+	for _, c := range part.Changes {
+		if c.Client != nil {
+			c.Client.KeysStay = false
+		}
+	}
+}

@@ -91,6 +91,7 @@ func compareProviders(d *difference, old, next *iam.Provider) {
 	compareAllowLists(d, &old.Organizations, &next.Organizations)
 
 	ignore(&old.SignOut, &next.SignOut)
+	ignore(&old.RemovedRules, &next.RemovedRules)
 	ignore(&old.HasInherited, &next.HasInherited)
 	ignore(&old.RefreshListsGroups, &next.RefreshListsGroups)
 	ignore(&old.Version, &next.Version)
