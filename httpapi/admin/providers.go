@@ -222,7 +222,7 @@ func (a *API) describeWithOutsiders(x *engine.Exchange) func(*store.Reader, iam.
 	return func(r *store.Reader, p iam.Provider, _ string) api.Provider {
 		out := a.describeProvider(r, p, "")
 		out.Warnings = loss.DescribeOutsiders(r, p, x.Caller.Permissions())
-		out.Warnings = append(out.Warnings, loss.DescribeKeptAdministrators(r, p, x.Caller.Permissions())...)
+		out.Warnings = append(out.Warnings, loss.DescribeKeptAdministrators(r, p.ID, x.Caller.Permissions())...)
 		return out
 	}
 }

@@ -12,8 +12,9 @@ import (
 )
 
 // DescribeKeptAdministrators warns of the people whom a provider has made administrators by a rule that is gone.
-func DescribeKeptAdministrators(r *store.Reader, p iam.Provider, by iam.Permissions) []string {
-	if p.Disabled || p.RemovedRules != nil {
+func DescribeKeptAdministrators(r *store.Reader, provider iam.ID, by iam.Permissions) []string {
+	p, exists := r.Provider(provider)
+	if !exists || p.Disabled || p.RemovedRules != nil {
 		return nil
 	}
 

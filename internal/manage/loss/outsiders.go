@@ -33,7 +33,7 @@ func DescribeProviderChanges(before, after *store.Reader, written []iam.ID, by i
 		}
 
 		isLimited := !next.Disabled && access.AdmitsFewerOrganizations(old.WithOwnTenant(), next.WithOwnTenant())
-		warnings = append(warnings, DescribeKeptAdministrators(after, next, by)...)
+		warnings = append(warnings, DescribeKeptAdministrators(after, id, by)...)
 
 		isWithdrawn := !exists || (next.Disabled && !old.Disabled)
 		if isLimited || isWithdrawn {
