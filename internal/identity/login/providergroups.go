@@ -29,7 +29,9 @@ func (s *Service) TakeGroups(ctx context.Context, o fsm.Origin, id iam.ID, p iam
 }
 
 // takeGroups is TakeGroups for a caller who knows more about the answer.
-func (s *Service) takeGroups(ctx context.Context, o fsm.Origin, id iam.ID, a *membershipAnswer, named []federation.Group) error {
+func (s *Service) takeGroups(
+	ctx context.Context, o fsm.Origin, id iam.ID, a *membershipAnswer, named []federation.Group,
+) error {
 	p := a.provider
 	if !p.SyncGroups {
 		return nil
@@ -42,7 +44,10 @@ func (s *Service) takeGroups(ctx context.Context, o fsm.Origin, id iam.ID, a *me
 	}
 
 	return s.takeMemberships(ctx, o, id, a, func(r *store.Reader, u *iam.User) {
-		others := slices.DeleteFunc(slices.Clone(u.Groups), func(id iam.ID) bool { g, _ := r.Group(id); return g.Provider == p.ID })
+		others := slices.DeleteFunc(slices.Clone(u.Groups), func(id iam.ID) bool {
+			g, _ := r.Group(id)
+			return g.Provider == p.ID
+		})
 		u.Groups = iam.SortedIDs(append(others, fillableGroups(r, p, *u, theirs)...))
 	})
 }

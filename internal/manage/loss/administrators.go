@@ -34,7 +34,8 @@ func DescribeKeptAdministrators(r *store.Reader, provider iam.ID, by iam.Permiss
 	if kept.count == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("These people stay administrators, although no rule of the provider %s makes them one: %s. "+
+	return []string{fmt.Sprintf("These people stay administrators, "+
+		"although no rule of the provider %s makes them one: %s. "+
 		"The last administrator never loses the role with its rule. "+
 		"Appoint another administrator, and then remove their role or group.", p.Name, kept.names(by))}
 }

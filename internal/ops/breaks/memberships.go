@@ -29,7 +29,8 @@ func rolesWithoutRule(c Cluster) *Break {
 		Code: "roles_without_rule",
 		Change: "At the switch, people lose the roles that a directory gave them by a rule that has been removed. " +
 			"Only the last administrator keeps the role admin.",
-		Step: "If they need the role, run this before the upgrade: keystone provider update NAME --add-group-role ROLE=GROUP_DN. " +
+		Step: "If they need the role, run this before the upgrade: " +
+			"keystone provider update NAME --add-group-role ROLE=GROUP_DN. " +
 			"Or give it back after the switch: keystone user roles USER --add ROLE",
 		Concerns: slices.Sorted(slices.Values(names)),
 	}
@@ -53,7 +54,8 @@ func groupsWithoutRule(c Cluster) *Break {
 	return &Break{
 		Code: "groups_without_rule",
 		Change: "Turning off --sync-groups now removes the members that the provider gave. " +
-			"These groups have members from a provider that stopped filling them earlier. They stay, even after they leave the group there.",
+			"These groups have members from a provider that stopped filling them earlier. " +
+			"They stay, even after they leave the group there.",
 		Step: "To follow the provider again, run: keystone provider update NAME --sync-groups. " +
 			"To manage a group yourself, check its members, and run: keystone group update GROUP --clear provider",
 		Concerns: access.GroupNames(c.State, slices.Collect(maps.Keys(found))),

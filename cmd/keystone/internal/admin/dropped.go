@@ -45,7 +45,8 @@ func printDroppedEntries(cmd *cobra.Command, before, after any) {
 	f.Visit(func(flag *pflag.Flag) {
 		isReplaced := f.Lookup("add-"+flag.Name) != nil && flag.Value.Type() != "stringToString" && !cli.Cleared(f, flag.Name)
 		if isReplaced && len(lines) > 0 {
-			fmt.Fprintf(cmd.ErrOrStderr(), "--%s replaces the whole list. To keep the other entries, use --add-%[1]s.\n", flag.Name)
+			const advice = "--%s replaces the whole list. To keep the other entries, use --add-%[1]s.\n"
+			fmt.Fprintf(cmd.ErrOrStderr(), advice, flag.Name)
 		}
 	})
 }

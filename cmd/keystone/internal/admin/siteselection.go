@@ -204,7 +204,9 @@ func (s siteCall) warnOfReplacedLists(prefix string, now siteValues) {
 		if f.Lookup("add-"+flag) != nil {
 			advice = fmt.Sprintf(" To add an entry and keep the existing entries, use --add-%s.", flag)
 		}
-		s.say("%s--%s replaces the whole list, so it removes %s.%s", prefix, flag, printable(strings.Join(dropped, ", ")), advice)
+
+		entries := printable(strings.Join(dropped, ", "))
+		s.say("%s--%s replaces the whole list, so it removes %s.%s", prefix, flag, entries, advice)
 	}
 
 	warn("group", now.Groups, spec.Groups.Value)

@@ -63,7 +63,9 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 	return c.UpdateUser(ctx, u.ID, api.UpdateUserRequest{Roles: new(slices.Compact(kept)), RoleEnds: &ends})
 }
 
-func replaceRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string, roles []string) (api.User, error) {
+func replaceRoles(
+	ctx context.Context, cmd *cobra.Command, c *client.Client, ref string, roles []string,
+) (api.User, error) {
 	before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.User, ref)
 	u, err := c.SetRoles(ctx, ref, append([]string{}, roles...))
 	if err == nil && before != nil {
