@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -67,6 +68,22 @@ func configError(err error) error {
 	return errURL
 }
 
+// internalError is PostgreSQL's code for some kinds of damage, and that of connection poolers for any trouble.
+const internalError = "XX000"
+
+// IsDamage tells whether PostgreSQL itself has failed a statement because of the data that it met, such as a page with
+// a wrong checksum. Such an error leaves the session open, and an internalError of PostgreSQL names its routine.
+func IsDamage(err error) bool {
+	refused, found := errors.AsType[*pgconn.PgError](err)
+	if !found || !strings.HasPrefix(refused.Code, "XX") {
+		return false
+	}
+
+	severity := cmp.Or(refused.SeverityUnlocalized, refused.Severity)
+	endsSession := severity == "FATAL" || severity == "PANIC"
+	return !endsSession && (refused.Code != internalError || refused.Routine != "")
+}
+
 // IsAway tells whether an error is temporary: the database was stopped, or the network connection to it broke.
 func IsAway(err error) bool {
 	var refused *pgconn.PgError
@@ -76,6 +93,8 @@ func IsAway(err error) bool {
 			return true // shut down, crashed, starting; no connection left; a standby that took a row away
 		case "57P05": // idle_session_timeout
 			return true
+		case internalError: // at the start, a pooler also refuses an unknown user with it
+			return !IsDamage(err) && !errors.As(err, new(*pgconn.ConnectError))
 		case "55000": // the database accepts no connections for now
 			return errors.As(err, new(*pgconn.ConnectError))
 		}

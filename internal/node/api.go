@@ -201,6 +201,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	n.offerSecretUses()
 	n.offerProviderVerdicts()
 	n.offerCutHeaders()
+	n.offerMailTrouble()
 	n.leadKeyReplacement(api, samlKeys)
 	n.connectCompaction()
 	n.connectSelfCheck(&api)

@@ -41,6 +41,7 @@ func (n *Node) localFacts() doctor.Local {
 
 	facts.RefusingProviders = n.refusingProviders
 	facts.CutHeaders = n.clientsWithCutHeaders
+	facts.MailTroubles = n.mailTroubles
 	facts.UntoldLogouts = n.outbox.Untold
 	if !c.TLS.Enabled() {
 		at, ok := n.http.Addr().(*net.TCPAddr)

@@ -115,11 +115,19 @@ func (d *delivery) send(ctx context.Context) error {
 		}
 	}
 
+	m := d.letters.Mailer
+	if d.failures >= eagerAttempts && m.isResting() {
+		return errResting
+	}
+
 	message, err := d.letters.compose(d.parcel)
 	if err != nil {
 		return undeliverable{err}
 	}
-	return d.letters.Mailer.SendOnce(ctx, message)
+
+	err = m.SendOnce(ctx, message)
+	m.noteAttempt(err)
+	return err
 }
 
 // checkNeeded returns errOutdated if the email is no longer worth sending. After another error, that is unknown.

@@ -6,7 +6,14 @@ import "time"
 func (m *Mailer) PauseBriefly() {
 	m.pauses = []time.Duration{time.Millisecond}
 	m.unconfirmedPauses = make([]time.Duration, len(unconfirmedPauses))
+	m.rest = 0
 }
+
+// RestForLong undoes that part of PauseBriefly. Call it before the first message.
+func (m *Mailer) RestForLong() { m.rest = time.Hour }
+
+// EagerAttempts are those that an email makes even while the mailer rests.
+const EagerAttempts = eagerAttempts
 
 // LosePatience lets workers leave a slow attempt at once. Call it before the first message.
 func (m *Mailer) LosePatience() { m.patience = time.Millisecond }

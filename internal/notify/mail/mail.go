@@ -89,6 +89,9 @@ type Mailer struct {
 	waiting atomic.Int64   // emails that are neither sent nor given up
 	room    int64          // for waiting emails
 
+	lastFailure atomic.Pointer[failure] // nil after a success
+	rest        time.Duration           // see restAfterRefusal
+
 	pauses            []time.Duration
 	unconfirmedPauses []time.Duration
 	patience          time.Duration // of a worker
@@ -112,6 +115,7 @@ func NewMailer(sender Sender, log *slog.Logger) *Mailer {
 		fresh:  make(chan *delivery, mailQueue),
 		again:  make(chan *delivery, mailQueue),
 		room:   mailQueue,
+		rest:   restAfterRefusal,
 
 		pauses:            mailPauses,
 		unconfirmedPauses: unconfirmedPauses,

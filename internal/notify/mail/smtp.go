@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	netmail "net/mail"
-	"net/textproto"
 	"net/url"
 	"regexp"
 	"strconv"
@@ -102,8 +101,7 @@ func (s SMTP) Send(ctx context.Context, m Message) error {
 	}
 
 	err = fmt.Errorf("the mail server %s did not accept the email: %w", s.Host, err)
-	var reply *textproto.Error
-	if errors.As(err, &reply) && reply.Code >= 500 { // RFC 5321 §4.2.1
+	if refusal, isOfStep := errors.AsType[stepRefusal](err); isOfStep && refusal.isFinal() {
 		return undeliverable{err}
 	}
 	return err
@@ -111,8 +109,9 @@ func (s SMTP) Send(ctx context.Context, m Message) error {
 
 func (s SMTP) encode(m Message) (*gomail.Msg, error) {
 	out, from := gomail.NewMsg(), s.From
-	if a, err := netmail.ParseAddress(from); err == nil && a.Name == "" && m.FromName != "" {
-		a.Name = m.FromName
+	if a, err := netmail.ParseAddress(from); err == nil {
+		a.Name = cmp.Or(a.Name, m.FromName)
+		a.Address, _ = typed.DomainSpellings(a.Address)
 		from = a.String()
 	}
 

@@ -31,6 +31,9 @@ type mailServer struct {
 	// confirm replies to the end of an email. It returns false to hang up.
 	confirm func(say func(string)) bool
 	silent  bool // about QUIT
+
+	// interject returns the reply to a line that replaces the usual one, or "".
+	interject func(line string) string
 }
 
 // delivery is what one client said.
@@ -55,6 +58,7 @@ func startMailServer(t *testing.T, change func(*mailServer)) *mailServer {
 			say("250 taken")
 			return true
 		},
+		interject: func(string) string { return "" },
 	}
 
 	change(s)
@@ -122,6 +126,11 @@ func (s *mailServer) talk(conn net.Conn) {
 
 	for lines.Scan() {
 		line := lines.Text()
+		if reply := s.interject(line); reply != "" {
+			say(reply)
+			continue
+		}
+
 		switch verb := strings.ToUpper(strings.SplitN(line, " ", 2)[0]); {
 		case verb == "EHLO" && !strings.Contains(line, "."):
 			say("504 5.5.2 Helo command rejected: need fully-qualified hostname") // as Postfix does
@@ -150,6 +159,10 @@ func (s *mailServer) talk(conn net.Conn) {
 			say("354 go on")
 			for lines.Scan() && lines.Text() != "." {
 				d.data += lines.Text() + "\n"
+			}
+			if reply := s.interject("."); reply != "" {
+				say(reply)
+				continue
 			}
 			s.got <- d
 			if !s.confirm(say) {

@@ -9,7 +9,9 @@ import (
 	"io"
 	"net"
 	"net/textproto"
+	"strings"
 	"time"
+	"unicode"
 
 	gomail "github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
@@ -77,10 +79,14 @@ func transmit(session *smtp.Client, out *gomail.Msg) error {
 		return err
 	}
 
+	// A server that was asked for SMTPUTF8 may bounce the email if the next one lacks it (RFC 6531 §3.2).
+	needsUTF8 := strings.ContainsFunc(from+to[0], func(r rune) bool { return r > unicode.MaxASCII })
+	session.SkipSMTPUTF8(!needsUTF8)
+
 	var body io.WriteCloser
 	steps := []func() error{
 		func() error { return session.Mail(from) },
-		func() error { return session.Rcpt(to[0]) },
+		func() error { return atStep(stepRecipient, session.Rcpt(to[0])) },
 		func() (err error) {
 			body, err = session.Data()
 			return err
@@ -104,7 +110,7 @@ func transmit(session *smtp.Client, out *gomail.Msg) error {
 	if err != nil && !errors.As(err, new(*textproto.Error)) {
 		return fmt.Errorf("%w: %w", errUnconfirmed, err)
 	}
-	return err
+	return atStep(stepContent, err)
 }
 
 // quit says goodbye without waiting for the reply, which can't change what has become of the email.

@@ -115,7 +115,7 @@ func (t *Table) call(ctx context.Context, bytes int64, use func(context.Context,
 	switch {
 	case err == nil:
 		return nil
-	case isDamage(err):
+	case postgres.IsDamage(err):
 		t.isDamaged = true
 	case wasConnected && postgres.IsAway(err) && limited.Err() == nil:
 		t.Close() // servers, poolers and firewalls end idle connections

@@ -1,27 +1,23 @@
 package backuptable
 
 import (
-	"errors"
 	"math"
-	"strings"
 
-	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/keystone-auth/keystone/importer/postgres"
 )
 
 // One damaged page on the database's disk fails each statement that touches it. So such a statement is repeated for
 // ever smaller sets of rows, until only the damaged ones are left out.
 
-// isDamage recognizes a failed page checksum, and a large value that can't be put together or decompressed.
-func isDamage(err error) bool {
-	refused, found := errors.AsType[*pgconn.PgError](err)
-	return found && strings.HasPrefix(refused.Code, "XX")
-}
-
 // aroundDamage calls try with all rows, or else with parts of them, in order.
 func aroundDamage[Row any](rows []Row, try func([]Row) error) error {
 	err := try(rows)
+	if len(rows) == 1 && postgres.IsDamage(err) { // one error is not enough to give up a row
+		err = try(rows)
+	}
+
 	switch {
-	case !isDamage(err):
+	case !postgres.IsDamage(err):
 		return err
 	case len(rows) <= 1:
 		return nil
@@ -52,7 +48,7 @@ func (all idRange) aroundDamage(try func(idRange) error, unreadable func(id int6
 
 		switch err := try(r); {
 		case err == nil:
-		case !isDamage(err) || damaged == maxDamagedRows:
+		case !postgres.IsDamage(err) || damaged == maxDamagedRows:
 			return err
 		case r.last-r.after == 1:
 			damaged++

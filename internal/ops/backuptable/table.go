@@ -56,11 +56,14 @@ func (t *Table) Summarize(ctx context.Context, upToID int64) (total continuous.S
 			_, err := pgx.ForEachRow(rows, []any{&part.Known, &part.Newer, &part.Versions}, func() error { return nil })
 			return err
 		})
+		if err != nil {
+			return err
+		}
 
 		total.Known += part.Known
 		total.Newer += part.Newer
 		total.Versions += part.Versions
-		return err
+		return nil
 	}, func(id int64) {
 		if id <= upToID {
 			total.Known++
@@ -88,11 +91,17 @@ func (t *Table) List(ctx context.Context, afterID int64, limit int) (all []conti
 
 	err = idsAfter(afterID).aroundDamage(func(ids idRange) error {
 		left := limit - len(all)
-		return t.query(ctx, int64(left)*listedRowBytes, query, []any{ids.after, ids.last, left}, func(rows pgx.Rows) error {
-			found, err := pgx.CollectRows(rows, scanRow)
-			all = append(all, found...)
+		args := []any{ids.after, ids.last, left}
+
+		var found []continuous.Row // a connection may break after the last row, and the statement is then repeated
+		err := t.query(ctx, int64(left)*listedRowBytes, query, args, func(rows pgx.Rows) (err error) {
+			found, err = pgx.CollectRows(rows, scanRow)
 			return err
 		})
+		if err == nil {
+			all = append(all, found...)
+		}
+		return err
 	}, func(id int64) {
 		if len(all) < limit {
 			all = append(all, continuous.Row{ID: id, IsUnreadable: true})

@@ -97,6 +97,8 @@ type Local struct {
 	RefusingProviders func() []string
 	// CutHeaders names the clients whose identity headers were recently cut. It asks all nodes, and may be nil.
 	CutHeaders func() []string
+	// MailTroubles says why emails wait, in one text for each node that has some. It asks all nodes, and may be nil.
+	MailTroubles func() []string
 
 	// What recent requests say about proxies; see engine.ProxySigns.
 	UntrustedProxies, Relays []string
@@ -149,6 +151,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkOutdatedSecrets()
 	e.checkProviderSecrets()
 	e.checkCutHeaders()
+	e.checkMailServer()
 	e.checkMetricsAccess()
 	e.checkListeners(len(d.View.RADIUSClients()) > 0)
 	kept := e.askSafekeeping()

@@ -239,6 +239,9 @@ func TestEachFinding(t *testing.T) {
 			cat := p.addOwned(0, func(u *iam.User) { u.Ownership = iam.Ownership{} })
 			p.tx.PutLink(iam.Link{User: cat.ID, Provider: acmeID, Subject: "1", LinkedAt: cat.CreatedAt})
 		}},
+		{"mail_server_failing a:530", func(p *patient) {
+			p.local.MailTroubles = func() []string { return []string{"a:530"} }
+		}},
 		{"all_admins_depend_on_providers", func(p *patient) {
 			p.admin.Superuser, p.admin.Ownership = true, p.addOwned(0, nil).Ownership
 		}},

@@ -191,6 +191,7 @@ var warningTexts = []text{
 	directoryPeopleMissingText,
 	directoryHidesDisabledText,
 	providerSecretRefusedText,
+	mailServerFailingText,
 	providerUnavailableText,
 	providerRefusesMostText,
 	syncDeletionsWaitText,
