@@ -35,7 +35,8 @@ type SetupLink struct {
 	Code string `json:"code,omitzero"`
 	// The URL of the page on which the person types the short code.
 	CodeURL string `json:"code_url,omitzero"`
-	// Which second factors, SSH keys and connected accounts the person loses by using the link. Absent if they lose none.
+	// Which second factors, SSH keys and connected accounts the person loses by using the link, or that it leads to
+	// their identity provider and sets no password. Absent if neither applies.
 	Warning string `json:"warning,omitzero"`
 	// The texts for printing the link. Absent if the link was emailed.
 	Sheet Sheet `json:"sheet,omitzero"`

@@ -92,7 +92,7 @@ func describeSetupLink(link accounts.SetupLink) (out api.SetupLink, err error) {
 		ExpiresAt: link.ExpiresAt.Std(),
 	}
 
-	out.Warning = link.Loss.Warning()
+	out.Warning = link.Warning()
 	if link.Invitation {
 		out.Purpose = api.SetupInvitation
 	}

@@ -30,6 +30,7 @@ const (
 	CauseOwnerUnconfirmed       Cause = "owner_unconfirmed"
 	CauseOrganizationDisabled   Cause = "organization_disabled"
 	CauseLinkOutdated           Cause = "link_outdated"
+	CauseOutsideOrganization    Cause = "outside_organization"
 	CauseAddressDisclaimed      Cause = "address_disclaimed"
 	CauseNoAccount              Cause = "no_account"
 	CauseProviderFailed         Cause = "provider_failed"

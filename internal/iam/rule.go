@@ -16,6 +16,7 @@ const (
 	RulePhone          Rule = "phone"
 	RuleCountry        Rule = "country" // of a phone number
 	RuleTaken          Rule = "taken"
+	RuleProviderDomain Rule = "provider_domain" // the address belongs to an identity provider
 	RuleMinLength      Rule = "min_length"
 	RuleMaxLength      Rule = "max_length"
 	RuleUpper          Rule = "upper"

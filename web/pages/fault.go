@@ -20,43 +20,46 @@ type Code string
 
 // Reasons that concern a whole form or page.
 const (
-	WrongCredentials   Code = "wrong_credentials" //nolint:gosec // a name
-	WrongCode          Code = "wrong_code"        // or one that was used already
-	WrongPassword      Code = "wrong_password"
-	LastAdmin          Code = "last_admin"      // at least one administrator must remain
-	WrongSentCode      Code = "wrong_sent_code" // or one that has expired
-	MailboxReset       Code = "mailbox_reset"   // no codes by email after a reset by email, or a new address from a provider
-	AccountLocked      Code = "account_locked"
-	AccountDisabled    Code = "account_disabled"
-	EmailUnconfirmed   Code = "email_unconfirmed"
-	PasswordExpired    Code = "password_expired"
-	TooManyTries       Code = "too_many_tries"
-	PasskeyRefused     Code = "passkey_refused" // it is nobody's, or was removed
-	PasskeyKnown       Code = "passkey_known"   // the device has one for this account already
-	FactorNeeded       Code = "factor_needed"   // the last one cannot be removed
-	PasskeyNeeded      Code = "passkey_needed"  // the user can't sign in without it
-	PasskeyFailed      Code = "passkey_failed"  // the browser could not make or use one
-	UnknownDevice      Code = "unknown_device"  // no device waits with this code
-	ProviderFailed     Code = "provider_failed"
-	ProviderDenied     Code = "provider_denied"    // the person canceled, or the provider does not admit them
-	ProviderUnproven   Code = "provider_unproven"  // on a shared computer, the provider has not confirmed a new sign-in
-	ProviderOutsider   Code = "provider_outsider"  // the person belongs to no organization that may sign in
-	IdentityTaken      Code = "identity_taken"     // it is linked to another account, or the account to another one
-	IdentityNeeded     Code = "identity_needed"    // nothing else opens the account
-	IdentityOutdated   Code = "identity_outdated"  // the provider has a new subject for the person
-	SessionExpired     Code = "session_expired"    // the page was open for too long
-	OtherUser          Code = "other_user"         // somebody else has signed in since the page was shown
-	NoCookies          Code = "no_cookies"         // the browser does not keep them
-	LinkExpired        Code = "link_expired"       // a link in a mail is old, or was used
-	SetupLinkExpired   Code = "setup_link_expired" // only an administrator can make another one
-	AccountExpired     Code = "account_expired"
-	RegistrationClosed Code = "registration_closed"
-	Unavailable        Code = "unavailable"
-	Busy               Code = "busy"
-	NotFound           Code = "not_found"
-	NotSetUp           Code = "not_set_up"  // the cluster does not know its public address
-	BadRequest         Code = "bad_request" // an app sent what it should not
-	Internal           Code = "internal"
+	WrongCredentials Code = "wrong_credentials" //nolint:gosec // a name
+	WrongCode        Code = "wrong_code"        // or one that was used already
+	WrongPassword    Code = "wrong_password"
+	LastAdmin        Code = "last_admin"      // at least one administrator must remain
+	WrongSentCode    Code = "wrong_sent_code" // or one that has expired
+	MailboxReset     Code = "mailbox_reset"   // no codes by email after a reset by email, or a new address from a provider
+	AccountLocked    Code = "account_locked"
+	AccountDisabled  Code = "account_disabled"
+	EmailUnconfirmed Code = "email_unconfirmed"
+	PasswordExpired  Code = "password_expired"
+	TooManyTries     Code = "too_many_tries"
+	PasskeyRefused   Code = "passkey_refused" // it is nobody's, or was removed
+	PasskeyKnown     Code = "passkey_known"   // the device has one for this account already
+	FactorNeeded     Code = "factor_needed"   // the last one cannot be removed
+	PasskeyNeeded    Code = "passkey_needed"  // the user can't sign in without it
+	PasskeyFailed    Code = "passkey_failed"  // the browser could not make or use one
+	UnknownDevice    Code = "unknown_device"  // no device waits with this code
+	ProviderFailed   Code = "provider_failed"
+	ProviderDenied   Code = "provider_denied"   // the person canceled, or the provider does not admit them
+	ProviderUnproven Code = "provider_unproven" // on a shared computer, the provider has not confirmed a new sign-in
+	ProviderOutsider Code = "provider_outsider" // the person belongs to no organization that may sign in
+	IdentityTaken    Code = "identity_taken"    // it is linked to another account, or the account to another one
+	IdentityNeeded   Code = "identity_needed"   // nothing else opens the account
+	IdentityOutdated Code = "identity_outdated" // the provider has a new subject for the person
+
+	AddressAtProvider   Code = "address_at_provider"  // the address is in a provider's domain
+	OutsideOrganization Code = "outside_organization" // the account is not in its provider's organization
+	SessionExpired      Code = "session_expired"      // the page was open for too long
+	OtherUser           Code = "other_user"           // somebody else has signed in since the page was shown
+	NoCookies           Code = "no_cookies"           // the browser does not keep them
+	LinkExpired         Code = "link_expired"         // a link in a mail is old, or was used
+	SetupLinkExpired    Code = "setup_link_expired"   // only an administrator can make another one
+	AccountExpired      Code = "account_expired"
+	RegistrationClosed  Code = "registration_closed"
+	Unavailable         Code = "unavailable"
+	Busy                Code = "busy"
+	NotFound            Code = "not_found"
+	NotSetUp            Code = "not_set_up"  // the cluster does not know its public address
+	BadRequest          Code = "bad_request" // an app sent what it should not
+	Internal            Code = "internal"
 )
 
 // Reasons that only a site has.
@@ -277,6 +280,10 @@ func (t *texts) providerSentence(code Code) string {
 		return t.SharedComputer.ProviderUnproven
 	case ProviderOutsider:
 		return s.ProviderOutsider
+	case AddressAtProvider:
+		return t.Domains.AtProvider
+	case OutsideOrganization:
+		return t.Domains.Outside
 	case IdentityTaken:
 		return s.IdentityTaken
 	case IdentityOutdated:

@@ -18,7 +18,7 @@ var packable = []Page{
 	APIKeys{}, Account{}, Activity{}, Applications{}, AskForAccess{}, ChangePassword{}, ChooseAccount{},
 	ConfirmGroupDeletion{}, ConfirmTask{}, Consent{}, Data{}, Denied{}, DeviceCode{}, DeviceDone{},
 	DevicePasswords{}, Done{}, ExpiredInvitation{}, Factor{}, Forgot{}, FormPost{}, InvitationCode{},
-	InvitePerson{}, Join{}, ManagedGroup{}, ManagedGroups{}, ManagedPerson{}, NeedsHTTPS{}, Notice{},
+	InvitePerson{}, Join{}, ManagedGroup{}, ManagedGroups{}, ManagedPerson{}, NeedsHTTPS{}, Notice{}, NotConnected{},
 	PasswordLink{}, People{}, Problem{}, Profile{}, RecoveryCodes{}, Register{}, ReplacePassword{}, Reset{},
 	RootCertificate{}, SSH{}, SetUpCodes{}, SetUpFactor{}, Setup{}, SetupCode{}, SharedComputer{}, SignIn{},
 	SignOut{}, SignedOut{}, Sites{}, Slip{}, VerifyEmail{}, Welcome{}, WiFi{},

@@ -415,6 +415,7 @@ var samples = []sample{
 		Other:    "/login",
 	}, "welcome welcome-continue done-login"},
 	{"invitation-expired", ExpiredInvitation{Form: sent}, "fault email renew-submit"},
+	{"not-connected", NotConnected{Next: "/login"}, "not-connected not-connected-continue"},
 	{"setup-done", Done{What: AccountSetUp, Username: "lena.fischer", Next: "/login"}, "done-login"},
 	{"replace-password", ReplacePassword{
 		Form:      sent,

@@ -169,7 +169,7 @@ type texts struct {
 		Or, Continue, SignIn, Register, Title, Explain, Link, Unlink, Linked, Unlinked string
 	}
 	Domains struct {
-		Hint, Local string
+		Hint, Local, AtProvider, Outside, NotConnected, NotConnectedExplain string
 	}
 	Cookies struct {
 		Refused string

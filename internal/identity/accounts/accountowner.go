@@ -76,8 +76,8 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, c UserChange, by
 	}}, nil
 }
 
-// checkMayLink refuses a new owner that could never link the account, because only another provider confirms its
-// address, or it is another organization's. An account from SCIM can be linked by its ID.
+// checkMayLink refuses a new owner that could never link the account, because it is another organization's, or doesn't
+// confirm its address.
 func checkMayLink(r *store.Reader, p iam.Provider, u iam.User) error {
 	if !login.ConcernsAccount(r, p, u) {
 		return iam.Invalid("owner", "can't be the provider of an organization that the user doesn't belong to. "+
@@ -85,12 +85,20 @@ func checkMayLink(r *store.Reader, p iam.Provider, u iam.User) error {
 	}
 
 	_, isLinked := r.Link(u.ID, p.ID)
-	needsAddress := p.MayOwnAccounts() && u.Ownership.Provider != p.ID && !isLinked && u.DirectoryName == ""
-	if holder, isClaimed := login.ProviderOfAddress(r, u.Email); needsAddress && isClaimed && holder.ID != p.ID {
+	if !p.MayOwnAccounts() || u.Ownership.Provider == p.ID || isLinked || login.MayOpen(r, p, u) {
+		return nil
+	}
+
+	switch holder, isClaimed := login.ProviderOfAddress(r, u.Email); {
+	case u.Email == "":
+		return iam.Invalid("owner", "can't be a provider, because the user has no email address by which it could "+
+			"find the account. Set the address first")
+	case isClaimed && holder.ID != p.ID:
 		return iam.Invalid("owner", "can't be this provider, because the domain of the user's email address belongs to "+
 			"the provider %q. Move the domain or change the address first", holder.Name)
 	}
-	return nil
+	return iam.Invalid("owner", "can't be the provider %q, because it doesn't confirm the user's email address, and so "+
+		"could never open the account. Add the domain to the provider, or change the address first", p.Name)
 }
 
 // planRelink returns the change that links an account to an entry that its directory has created again, or nil if there

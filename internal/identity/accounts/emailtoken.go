@@ -107,6 +107,12 @@ func (s *Service) sendTicket(ctx context.Context, origin fsm.Origin, c fsm.Issue
 		return
 	}
 
+	if p, awaits := s.providerAwaiting(user); awaits && c.Purpose == iam.ResetPassword {
+		s.Login.ChangeNothing(proposing)
+		s.tellOfDirectory(origin, user, p.Title)
+		return
+	}
+
 	if err := s.refuseMailbox(user, c.Purpose); err != nil {
 		s.Login.ChangeNothing(proposing)
 		if errors.Is(err, errMailResetHeld) {

@@ -61,6 +61,10 @@ func (s *Service) InviteImported(ctx context.Context, t Target, after iam.ID, se
 
 func (s *Service) awaitsInvitation(r *store.Reader, id iam.ID, by By) bool {
 	u, exists := r.User(id)
+	if p, _ := access.ProviderAwaiting(r, u); p.Disabled {
+		return false
+	}
+
 	link, _ := r.EmailToken(iam.SetupLink, id)
 	hasPasskey := slices.ContainsFunc(r.FactorsOf(id), func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey })
 	return exists && access.HasAccess(r, u, s.Login.Now()) && isNewcomer(u) && u.OwningDirectory == "" && !u.OwnedByProvider() && !hasPasskey && len(r.LinksOf(id)) == 0 &&

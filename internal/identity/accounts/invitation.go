@@ -178,6 +178,9 @@ func (s *Service) JoinAsNewcomer(ctx context.Context, o fsm.Origin, i OpenedInvi
 	if err := together(append(s.check(n, false), login.ChangeProfile(&profile, iam.ProfileChange{DisplayName: &g.Name})...)...); err != nil {
 		return user, err
 	}
+	if err := s.checkChosenAddress("", n.Email); err != nil {
+		return user, err
+	}
 	if err := s.Login.CheckTaken(iam.User{Username: n.Username, Email: n.Email}); err != nil {
 		return user, err
 	}

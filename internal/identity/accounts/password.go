@@ -69,6 +69,10 @@ func (s *Service) newPassword(ctx context.Context, field string, user iam.User, 
 		return fsm.NewPassword{}, iam.Errorf(iam.Conflict, "The password of this account is managed by %s. Change it there. If Keystone should manage the password instead, ask an administrator to set the account's owner to \"local\".", directory)
 	}
 
+	if err := s.checkNoProviderAwaits(user); err != nil {
+		return fsm.NewPassword{}, err
+	}
+
 	password = secret.Normal(password)
 	if err := s.policy().Check(field, password, user.Username, user.Email); err != nil {
 		return fsm.NewPassword{}, err

@@ -103,6 +103,9 @@ func (s *Service) askForAddress(ctx context.Context, origin fsm.Origin, u iam.Us
 	if err := s.reauthenticate(ctx, origin, u, p); err != nil {
 		return 0, err
 	}
+	if err := s.checkChosenAddress(u.Email, email); err != nil {
+		return 0, err
+	}
 	if err := s.Login.CheckTaken(iam.User{ID: u.ID, Username: u.Username, Email: email}); err != nil {
 		return 0, err
 	}
@@ -179,6 +182,9 @@ func (s *Service) Redeemable(ctx context.Context, token string, purposes ...iam.
 	}
 	if err == nil {
 		err = s.refuseMailbox(user, ticket.Purpose)
+	}
+	if err == nil && s.checkChosenAddress(user.Email, ticket.Email) != nil { // a provider has got the domain since
+		err = fsm.BadTicket()
 	}
 	return ticket, user, err
 }

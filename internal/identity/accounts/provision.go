@@ -65,6 +65,9 @@ func (s *Service) Provision(ctx context.Context, o fsm.Origin, n Provisioned) (i
 	if err := s.mayActFor(By{Permissions: n.By}, access.CreateUser, access.OfUserChange(iam.User{}, u)); err != nil {
 		return iam.User{}, 0, err
 	}
+	if err := s.Login.ReleaseAddressForNewcomer(ctx, u.Organization, u.Email); err != nil {
+		return iam.User{}, 0, err
+	}
 	return s.Login.CreateNamed(ctx, o, u, nil, u.Username)
 }
 

@@ -172,7 +172,8 @@ func (s *Service) finishRecovery(ctx context.Context, t Target, before waysIn, d
 
 // resetMailbox returns the address to which Keystone would send a reset link, or "".
 func (s *Service) resetMailbox(w waysIn) string {
-	if w.inDirectory || !s.Login.Mailer.Configured() || !s.mayResetByMail(w.user) {
+	_, awaitsProvider := s.providerAwaiting(w.user)
+	if w.inDirectory || awaitsProvider || !s.Login.Mailer.Configured() || !s.mayResetByMail(w.user) {
 		return ""
 	}
 	return w.user.Email

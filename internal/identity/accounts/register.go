@@ -67,6 +67,9 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 	if access.MayAttempt(by, access.AdministerUser) != nil {
 		wrong = append(wrong, onlyOwn(n.ProfileChange))
 	}
+	if isChosen := n.Self || access.MayAttempt(by, access.AdministerUser) != nil; isChosen && !n.WithoutPassword {
+		wrong = append(wrong, s.checkChosenAddress("", n.Email))
+	}
 	if err := together(append(wrong, err, wrongGroups, wrongOrganization)...); err != nil {
 		return iam.User{}, 0, err
 	}
@@ -81,6 +84,11 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 	}
 	if err := s.mayCreate(by, n, asked); err != nil {
 		return iam.User{}, 0, err
+	}
+	if !organization.IsZero() { // its administrators can't see the account that has the address
+		if err := s.Login.ReleaseAddressForNewcomer(ctx, organization, n.Email); err != nil {
+			return iam.User{}, 0, err
+		}
 	}
 	if err := s.Login.CheckTaken(iam.User{Username: n.Username, Email: n.Email}); err != nil {
 		return iam.User{}, 0, err

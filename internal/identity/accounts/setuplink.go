@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"net/url"
 	"time"
 
@@ -31,6 +32,7 @@ type SetupLink struct {
 	// Code can be typed at CodeURL in place of the link. Both are "" if the link was mailed.
 	Code, CodeURL string
 
+	Provider iam.Provider    // to which the link leads instead; see access.ProviderAwaiting
 	Loss     ResetLoss       // when the link is used
 	Language *pages.Language // in which it is mailed or printed
 }
@@ -39,6 +41,15 @@ type SetupLink struct {
 func (l SetupLink) QRCode() (string, error) {
 	code, err := mfa.NewQR(l.URL)
 	return code.SVG(), err
+}
+
+// Warning tells the link's maker what they may not expect of it, or returns "".
+func (l SetupLink) Warning() string {
+	if l.Provider.ID.IsZero() {
+		return l.Loss.Warning()
+	}
+	return fmt.Sprintf("The link sets no password. It leads to the identity provider %q, "+
+		"which has the domain of this person's email address.", l.Provider.Name)
 }
 
 func isNewcomer(u iam.User) bool { return u.LastLogin == 0 && iam.Unusable(u.PasswordHash) }
@@ -61,6 +72,10 @@ func (s *Service) CreateSetupLink(ctx context.Context, t Target, seconds int64, 
 	res, err := s.editUser(ctx, t, access.CreateSetupLink, func(u iam.User) (fsm.Command, error) {
 		if mail && u.Email == "" {
 			return nil, iam.Invalid("send_email", "can't be used, because the user has no email address. Create the link without sending it, and give the user the link yourself")
+		}
+
+		if link.Provider, _ = s.providerAwaiting(u); link.Provider.Disabled {
+			return nil, cmp.Or(s.checkNoProviderAwaits(u), error(state.Contended()))
 		}
 
 		link.User, link.Invitation = u, isNewcomer(u)
@@ -144,6 +159,9 @@ func (s *Service) mailSetupLink(ctx context.Context, link SetupLink, digest []by
 	if link.Invitation {
 		letter = w.Mail.Invitation
 	}
+	if !link.Provider.ID.IsZero() {
+		return w.TellAndWait(ctx, w.Mail.SignInAtProvider, "link", link.URL, "provider", link.Provider.Title)
+	}
 	return w.TellAndWait(ctx, link.Loss.addedTo(letter, w.Language), "link", link.URL, "until", w.Moment(link.ExpiresAt.Std()))
 }
 
@@ -157,7 +175,8 @@ func (s *Service) RevokeSetupLink(ctx context.Context, t Target) (uint64, error)
 type Setup struct {
 	User       iam.User
 	Invitation bool
-	Passkey    bool // they may choose one in place of a password
+	Passkey    bool         // they may choose one in place of a password
+	Provider   iam.Provider // at which they must sign in instead, if any
 	Loss       ResetLoss
 	Locale     string // set by the caller: the language that the holder reads, if it is known
 
@@ -179,13 +198,15 @@ func (s *Service) OpenSetupLink(ctx context.Context, token string) (Setup, error
 		passkey := s.Login.Settings().PasskeyDomain() != "" && access.SetupLinkAddsPasskey(m, u)
 		loss := foreseeResetLoss(m, u, link.Email != "")
 		loss.LastFactor = loss.LastFactor || u.AwaitsFactor || access.MailResetIsHeld(r, u) // it went with a lost device
+		provider, _ := access.ProviderAwaiting(r, u)
 		return Setup{
 			User:       u,
+			Provider:   provider,
 			Invitation: isNewcomer(u),
 			Passkey:    passkey,
 			Loss:       loss,
 			digest:     link.Digest,
-		}, access.SetupLinkWorks(m, link, u)
+		}, access.SetupLinkWorks(m, link, u) && !provider.Disabled
 	})
 	if err != nil || !works {
 		return Setup{}, cmp.Or(err, error(fsm.BadTicket()))
@@ -204,6 +225,10 @@ func (s *Service) SetUpPassword(ctx context.Context, o fsm.Origin, setup Setup, 
 
 // SetUpPasskey exchanges a link for a passkey. It returns the log index, and a proof with which the person can sign in now.
 func (s *Service) SetUpPasskey(ctx context.Context, o fsm.Origin, setup Setup, made NewPasskey) (uint64, fsm.Proof, error) {
+	if err := s.checkNoProviderAwaits(setup.User); err != nil {
+		return 0, fsm.Proof{}, err
+	}
+
 	f, proof, err := s.Login.Passkeys.RegisterSole(ctx, setup.User.ID, made.Name, []byte(made.JSON), made.Bound)
 	if err != nil {
 		return 0, proof, err

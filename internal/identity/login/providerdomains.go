@@ -26,3 +26,16 @@ func ConfirmsAddress(r *store.Reader, p iam.Provider, i federation.Identity) boo
 	isOneOrganization := !isShared || len(p.Organizations) == 1
 	return i.Verified || (isOneOrganization && (!i.Disclaimed || p.TrustEmail))
 }
+
+// MayOpen tells whether any sign-in at a provider could be linked to the account, once the provider owns it: by its
+// address, or by an ID from SCIM. See provisionedFor.
+func MayOpen(r *store.Reader, p iam.Provider, u iam.User) bool {
+	hasObjectID := p.IsMicrosoft() && u.ExternalID != ""
+	hasNameID := p.Kind == iam.ProviderSAML && p.TrustEmail && u.Email == ""
+	if u.DirectoryName != "" && (hasObjectID || hasNameID) {
+		return true
+	}
+
+	atBest := federation.Identity{Email: u.Email, Verified: p.Kind != iam.ProviderSAML || p.TrustEmail}
+	return u.Email != "" && ConfirmsAddress(r, p, atBest)
+}

@@ -86,6 +86,9 @@ func writtenProviders(fork *resource.Service) (written []iam.ID) {
 		if p, isProvider := c.Row.(iam.Provider); isProvider {
 			written = append(written, p.ID)
 		}
+		if o, isOrganization := c.Row.(iam.Organization); isOrganization && !o.Provider.IsZero() {
+			written = append(written, o.Provider)
+		}
 	}
 	return iam.SortedIDs(written)
 }

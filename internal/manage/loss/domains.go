@@ -20,6 +20,8 @@ const maxNamesInDomain = 20
 type movedDomain struct {
 	from, to    iam.Provider // zero for none
 	taken, kept someAccounts // by whether the new provider will become their owner
+	outside     someAccounts // see access.IsLeftOutside
+	yielding    someAccounts // see access.YieldsAddress
 }
 
 // someAccounts are a number of accounts, and the first of their usernames.
@@ -50,7 +52,9 @@ func movedDomains(before, after *store.Reader, written []iam.ID) map[string]*mov
 		for _, domain := range slices.Concat(old.Domains, next.Domains) {
 			from, _ := before.ProviderByDomain(domain)
 			to, _ := after.ProviderByDomain(domain)
-			if from.ID != to.ID {
+			was, _ := before.OrganizationOfProvider(to.ID)
+			is, _ := after.OrganizationOfProvider(to.ID)
+			if from.ID != to.ID || was.ID != is.ID {
 				moved[domain] = &movedDomain{from: from, to: to}
 			}
 		}
@@ -63,6 +67,10 @@ func countAccounts(r *store.Reader, moved map[string]*movedDomain) {
 		for _, u := range page {
 			switch d, isAffected := moved[typed.DomainOf(u.Email)]; {
 			case !isAffected, u.OwnedByProvider() && u.Ownership.Provider == d.to.ID:
+			case !d.to.ID.IsZero() && access.YieldsAddress(r, d.to, u):
+				d.yielding.add(u)
+			case access.IsLeftOutside(r, d.to, u):
+				d.outside.add(u)
 			case access.MayTakeAccount(r, d.to, u):
 				d.taken.add(u)
 			default:
@@ -89,6 +97,10 @@ func (d *movedDomain) describe(domain string, by iam.Permissions) (warnings []st
 		"At their first sign-in there, the provider becomes the owner of their account, and their password ends.", d.to)
 	warn(d.kept, "The sign-in page sends %s at %s to the provider %s, whose accounts keep their owner: %s. "+
 		`Those with a password follow the link "Use a password or passkey".`, d.to)
+	warn(d.outside, "The sign-in page sends %s at %s to the provider %s, which can't open their accounts: %s. "+
+		"Move them into its organization: keystone user update USER --organization NAME", d.to)
+	warn(d.yielding, "Nobody has confirmed the addresses of %s at %s, and the provider %s won't take their accounts: %s. "+
+		"Such an account loses its address when somebody signs in with that address at the provider.", d.to)
 	return warnings
 }
 

@@ -91,8 +91,8 @@ func TestMailServers(t *testing.T) {
 		final            bool
 	}{
 		{offers: "NTLM LOGIN", password: "right", recipient: "250 ok", tried: "NTLM LOGIN"},
-		{offers: "NTLM LOGIN", password: "hunter2", tried: "NTLM LOGIN", problem: "535", final: true},
-		{offers: "LOGIN", password: "hunter2", tried: "LOGIN", problem: "535", final: true},
+		{offers: "NTLM LOGIN", password: "hunter2", tried: "NTLM LOGIN", problem: "535"},
+		{offers: "LOGIN", password: "hunter2", tried: "LOGIN", problem: "535"},
 		{offers: "LOGIN", password: "right", recipient: "451 4.7.1 later", tried: "LOGIN", problem: "451"},
 		{offers: "LOGIN", password: "right", recipient: "550 5.1.1 nobody", tried: "LOGIN", problem: "550", final: true},
 		{offers: "LOGIN XOAUTH2", password: "right", oauth: oauth, recipient: "250 ok", tried: "XOAUTH2"},

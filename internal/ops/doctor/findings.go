@@ -192,6 +192,7 @@ var warningTexts = []text{
 	directoryHidesDisabledText,
 	providerSecretRefusedText,
 	mailServerFailingText,
+	outsideOrganizationText,
 	providerUnavailableText,
 	providerRefusesMostText,
 	syncDeletionsWaitText,

@@ -5,9 +5,13 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/identity/accounts"
+	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/protocol/signin"
 	"github.com/keystone-auth/keystone/internal/text/typed"
+	"github.com/keystone-auth/keystone/store"
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
@@ -49,6 +53,31 @@ func (s *Site) providerToRegister(q *Request, r signin.Request) (_ iam.Provider,
 	p, found := s.SignIn.ProviderForAddress(r, address)
 	_, origin, _ := s.SignIn.OpenFound(q.value(fieldFound), s.cookie(q, cookieVisit))
 	return p, address, found && origin.ID != p.ID
+}
+
+// providerToJoin returns the provider of the address in an invitation's form, if it creates accounts that can accept
+// the invitation.
+func (s *Site) providerToJoin(q *Request, i accounts.OpenedInvitation) (_ iam.Provider, address string, found bool) {
+	p, address, found := s.providerToRegister(q, signin.Request{})
+	_ = s.State.Read(func(r *store.Reader) error { // fails only when the node stops
+		found = found && p.SignUp && (i.Organization.IsZero() || access.ProviderServes(r, p.ID, i.Organization))
+		return nil
+	})
+	return p, address, found
+}
+
+// mayRegisterFound is false for somebody who has come from a provider that can't be connected to a new account.
+func (s *Site) mayRegisterFound(q *Request) (may bool) {
+	found, p, isFound := s.SignIn.OpenFound(q.value(fieldFound), s.cookie(q, cookieVisit))
+	if !isFound {
+		return true
+	}
+
+	_ = s.State.Read(func(r *store.Reader) error { // fails only when the node stops
+		may = login.ConcernsAccount(r, p, iam.User{}) && access.CheckChosenAddress(r, "", found.Email) == nil
+		return nil
+	})
+	return may
 }
 
 // sendByAddress does what the provider's button does.

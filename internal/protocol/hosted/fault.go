@@ -39,6 +39,9 @@ func faultsOf(err error, now iam.Time) []pages.Fault {
 		if iam.CauseOf(err) == iam.CauseLinkOutdated {
 			f.Code = pages.IdentityOutdated
 		}
+		if iam.CauseOf(err) == iam.CauseOutsideOrganization {
+			f.Code = pages.OutsideOrganization
+		}
 	case iam.AccountLocked:
 		f.Code, f.Wait = pages.AccountLocked, max(time.Second, refusal.LockedUntil.Sub(now))
 		if iam.LockHasNoEnd(refusal.LockedUntil) {
@@ -79,6 +82,7 @@ var ruleCodes = map[iam.Rule]pages.Code{
 	iam.RulePhone:          pages.PhoneForm,
 	iam.RuleCountry:        pages.PhoneCountry,
 	iam.RuleTaken:          pages.Taken,
+	iam.RuleProviderDomain: pages.AddressAtProvider,
 	iam.RuleMinLength:      pages.MinLength,
 	iam.RuleMaxLength:      pages.MaxLength,
 	iam.RuleUpper:          pages.Upper,

@@ -92,7 +92,7 @@ func (s *Site) enterShortCode(ctx context.Context, q *Request, b *iam.Browser) (
 		}
 
 		q.Path = PathSetup
-		return s.askSetup(q, setup, nil)
+		return s.beginSetup(ctx, q, setup)
 	}
 
 	page.Faults = faultsOf(err, s.Now())
@@ -140,6 +140,11 @@ func (s *Site) acceptInvitation(ctx context.Context, q *Request, b *iam.Browser,
 	}
 
 	if q.isPost() && q.Form.Has("username") {
+		if p, address, found := s.providerToJoin(q, i); found {
+			q.replace(fieldNext, with(PathJoinSignedIn, fieldToken, q.value(fieldToken)))
+			return s.sendByAddress(ctx, q, p, address)
+		}
+
 		var user iam.User
 		if user, page.Faults, err = s.createGuest(ctx, q, i, page); err != nil {
 			return nil, err

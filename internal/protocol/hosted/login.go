@@ -33,6 +33,10 @@ func (s *Site) SignInPage(ctx context.Context, q *Request) (*Reply, error) {
 		return s.switchPerson(ctx, q)
 	}
 
+	if b != nil && q.Query.Has(fieldUnconnected) {
+		return s.show(q, new(Reply), http.StatusOK, pages.NotConnected{Next: q.onward(PathLogin)})
+	}
+
 	if b != nil && q.Query.Get(fieldOther) == "" && q.Query.Get(fieldAgain) == "" {
 		// The user is already signed in, and may have returned to this page with the browser's Back button.
 		if !hasRequest {
@@ -146,7 +150,13 @@ func (s *Site) signedIn(ctx context.Context, q *Request, r signin.Request, hasRe
 		reply.Status, reply.Location = http.StatusSeeOther, addressOf(q.form(PathStep))
 		return reply, nil
 	}
-	if err := s.linkFound(ctx, q, now); err != nil {
+
+	err := s.linkFound(ctx, q, now)
+	if iam.CodeOf(err) == iam.Conflict {
+		reply.Status, reply.Location = http.StatusSeeOther, q.onward(PathLogin, fieldUnconnected, "1")
+		return reply, nil
+	}
+	if err != nil {
 		return nil, err
 	}
 
@@ -192,7 +202,7 @@ func (s *Site) askPassword(ctx context.Context, q *Request, r signin.Request, ha
 	p.AskForReset = p.Forgot == ""
 	p.FactorFrom = s.gracePeriodEnd()
 	p.Join = PathJoin
-	if s.mayRegister() {
+	if s.mayRegister() && s.mayRegisterFound(q) {
 		p.Register = q.detour(PathRegister, fieldFound, q.value(fieldFound))
 	}
 

@@ -28,6 +28,8 @@ const (
 	fieldAnswer = "answered"
 	// fieldHinted says that the application has chosen the provider, and not the person.
 	fieldHinted = "hinted"
+	// fieldUnconnected says that the person has signed in, but the identity in fieldFound could not be linked.
+	fieldUnconnected = "unconnected"
 )
 
 // Leave sends somebody to an identity provider. Only forms of this site can do that; for links, see Start and followProviderHint.
@@ -274,6 +276,9 @@ func (s *Site) logInByProvider(
 		if faults == nil {
 			return nil, err
 		}
+		if iam.CauseOf(err) == iam.CauseOutsideOrganization { // or their address would lead back to the provider
+			q.replace(fieldLocal, "1")
+		}
 		return s.askAgain(ctx, q, b, faults...)
 	}
 	return s.signedIn(ctx, q, r, hasRequest, now, cookie)
@@ -319,8 +324,8 @@ func (s *Site) signUp(ctx context.Context, q *Request, p iam.Provider, i federat
 	return user, err
 }
 
-// linkFound links the identity with which the user came to the sign-in page. If it has been linked to another account
-// meanwhile, the sign-in still succeeds.
+// linkFound links the identity with which the user came to the sign-in page. The error is a Conflict if it can't be
+// linked to this account.
 func (s *Site) linkFound(ctx context.Context, q *Request, b *iam.Browser) error {
 	found, p, ok := s.SignIn.OpenFound(q.value(fieldFound), s.cookie(q, cookieVisit))
 	if !ok {
@@ -328,9 +333,6 @@ func (s *Site) linkFound(ctx context.Context, q *Request, b *iam.Browser) error 
 	}
 
 	_, err := s.Accounts.LinkIdentity(ctx, q.owner(b), p, found.Subject, found.Account)
-	if iam.CodeOf(err) == iam.Conflict {
-		return nil
-	}
 	return err
 }
 

@@ -21,10 +21,10 @@ func (s *Site) Setup(ctx context.Context, q *Request) (*Reply, error) {
 		return err
 	})
 	switch {
-	case err == nil && q.isPost():
+	case err == nil && q.isPost() && setup.Provider.ID.IsZero():
 		reply, err = s.redeemSetup(ctx, q, setup)
 	case err == nil:
-		reply, err = s.askSetup(q, setup, nil)
+		reply, err = s.beginSetup(ctx, q, setup)
 	}
 
 	if iam.CodeOf(err) == iam.InvalidRequest && s.Login.Mailer.Configured() {
@@ -32,6 +32,16 @@ func (s *Site) Setup(ctx context.Context, q *Request) (*Reply, error) {
 		return s.show(q, new(Reply), http.StatusBadRequest, pages.ExpiredInvitation{Form: pages.Form{Action: PathForgot}})
 	}
 	return reply, linkError(err)
+}
+
+// beginSetup asks for a password, unless the account is one for an identity provider.
+func (s *Site) beginSetup(ctx context.Context, q *Request, setup accounts.Setup) (*Reply, error) {
+	if setup.Provider.ID.IsZero() {
+		return s.askSetup(q, setup, nil)
+	}
+
+	q.replace(fieldToken, "")
+	return s.sendByAddress(ctx, q, setup.Provider, setup.User.Email)
 }
 
 func (s *Site) askSetup(q *Request, setup accounts.Setup, faults []pages.Fault) (*Reply, error) {

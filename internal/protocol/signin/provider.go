@@ -104,7 +104,7 @@ func (s *Service) Callback(p iam.Provider) string {
 // in the same browser. A SAML identity provider accepts no state of that length (SAML 2.0 Bindings §3.4.3), so the
 // browser has to keep it in a cookie.
 func (s *Service) Leave(ctx context.Context, p iam.Provider, a Away, visit string) (to federation.Departure, state string, err error) {
-	a.Provider, a.Trip.Hint = p.ID, a.Address
+	a.Provider, a.Trip.Hint = p.ID, cmp.Or(a.Address, s.loginHintFor(p, a))
 	a.Trip.Offline = s.Login.WantsRefreshTokens(p) && !a.OfflineRefused
 
 	state = s.Web.Seal(awayPurpose, store.Encode(a), []byte(visit), s.Now())
@@ -150,6 +150,9 @@ func (s *Service) Identify(ctx context.Context, p iam.Provider, a Away, answer f
 	if err != nil {
 		return i, err
 	}
+	if err := s.Login.ReleaseAddressForIdentity(ctx, p, i); err != nil {
+		return i, err
+	}
 	return i, s.Login.ReleaseReassignedAddress(ctx, p, i)
 }
 
@@ -185,6 +188,9 @@ func (s *Service) Owner(ctx context.Context, o fsm.Origin, p iam.Provider, i fed
 
 	if user, linked, err := s.Login.LinkProvisioned(ctx, o, p, i); err != nil || linked {
 		return user, linked, err
+	}
+	if err := s.Login.CheckNotLeftOutside(o, p, i); err != nil {
+		return iam.ID{}, false, err
 	}
 	return s.Login.LinkAsOwner(ctx, o, p, i)
 }

@@ -60,3 +60,23 @@ func sendsByAddress(v *store.Reader, r Request) bool {
 	_, isSite := v.FeedTerm()
 	return !isSite && !r.ForbidsProviders()
 }
+
+// maxLoginHint is the length of the longest email address (RFC 5321 §4.5.3.1.3).
+const maxLoginHint = 254
+
+// loginHintFor returns the application's login_hint, unless it can't be a name at that provider.
+func (s *Service) loginHintFor(p iam.Provider, a Away) string {
+	if a.Request == nil || len(a.Request.Name) > maxLoginHint {
+		return ""
+	}
+
+	hint := a.Request.Name
+	_, notID := iam.ParseID(hint)
+	holder, isClaimed, _ := state.Get(s.State, func(r *store.Reader) (iam.Provider, bool) {
+		return login.ProviderOfAddress(r, hint)
+	})
+	if notID == nil || (isClaimed && holder.ID != p.ID) {
+		return ""
+	}
+	return hint
+}

@@ -46,6 +46,7 @@ var explanations = map[iam.Cause]string{
 	iam.CauseProviderDenied:         "The person canceled the sign-in at the identity provider, or the provider does not let them use Keystone.",
 	iam.CauseOrganizationDisabled:   "The person's organization is disabled.",
 	iam.CauseOwnerUnconfirmed:       "The identity provider that owns the account has not confirmed the person for too long. They must sign in there.",
+	iam.CauseOutsideOrganization:    "This account is not in the organization of the identity provider that has confirmed its email address. Move it there: keystone user update USER --organization NAME",
 	iam.CauseLinkOutdated:           "The identity provider has sent this account's address for an identity that is not linked to it. If it is the same person, renew the link: set the account's owner to that provider. Otherwise remove the address from the account.",
 	iam.CauseProviderOutsider:       "Sign-in through this identity provider is limited to certain organizations, and the person belongs to none of them.",
 	iam.CauseUnknownClient:          "No application has this client ID.",

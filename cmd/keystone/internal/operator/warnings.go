@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,10 +16,12 @@ import (
 // warningTimeout keeps a slow preview from using up the time for the change.
 const warningTimeout = 10 * time.Second
 
-// previewOrganizationWarnings returns the warnings about a request that limits a provider to certain organizations.
-// It drops the rest of the preview, so that scripts get no question from it.
+// previewOrganizationWarnings returns the warnings about a request that limits a provider to certain organizations,
+// gives it domains, or gives it to an organization. It drops the rest of the preview, so that scripts get no question.
 func previewOrganizationWarnings(ctx context.Context, c *client.Client, method, path string, body []byte) []string {
-	if !bytes.Contains(body, []byte(`"organizations":["`)) {
+	sets := func(field string) bool { return bytes.Contains(body, []byte(field)) }
+	givesProvider := strings.HasPrefix(path, "/api/v1/admin/organizations/") && sets(`"provider":"`)
+	if !sets(`"organizations":["`) && !sets(`"domains":["`) && !givesProvider {
 		return nil
 	}
 

@@ -125,6 +125,13 @@ func TestUnsentEmails(t *testing.T) {
 	}) {
 		t.Errorf("the doctor finds %+v: %v", report.Findings, err)
 	}
+	testwait.Poll(t, "the doctor of another node does not name the reply", func() error {
+		report, err := other.Doctor(t.Context())
+		if !strings.Contains(fmt.Sprint(report.Findings), "refused the recipient with 451") {
+			return fmt.Errorf("%+v: %w", report.Findings, err)
+		}
+		return nil
+	})
 
 	sender.Stop()
 	code.Store(250)
