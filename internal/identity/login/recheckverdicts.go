@@ -122,32 +122,21 @@ func (s *Service) followGroups(ctx context.Context, batch tokenBatch, holder tok
 		return nil
 	}
 
-	var isOutdated bool
-	has := map[string]bool{}
-	if err := s.State.Read(func(r *store.Reader) error {
+	// Many providers leave out an empty list, but others send groups only at a sign-in.
+	if answer.ListsGroups || (answer.OmitsGroups && p.RefreshListsGroups) {
+		memberships := &membershipAnswer{provider: p, askedAfter: batch.askedAfter, inferred: len(answer.Groups) == 0}
+		return s.takeGroups(ctx, fsm.Origin{Actor: iam.ActorSystem}, holder.token.User, memberships, answer.Groups)
+	}
+
+	return s.State.Read(func(r *store.Reader) error {
 		u, _ := r.User(holder.token.User)
-		isOutdated = u.Ownership.Answered > batch.askedAfter
 		for _, id := range u.Groups {
 			if g, _ := r.Group(id); g.Provider == p.ID {
-				has[g.ExternalID] = true
+				return cmp.Or(answer.Problem, errGroupsUnknown)
 			}
 		}
 		return nil
-	}); err != nil {
-		return err
-	}
-
-	// Many providers leave out an empty list, but others send groups only at a sign-in.
-	isKnown := answer.ListsGroups || (answer.OmitsGroups && p.RefreshListsGroups)
-	switch {
-	case !isKnown && len(has) > 0:
-		return cmp.Or(answer.Problem, errGroupsUnknown)
-	case !isKnown:
-		return nil
-	case isOutdated: // it must not give back what a sign-in has just taken
-		answer.Groups = slices.DeleteFunc(answer.Groups, func(g federation.Group) bool { return !has[g.Key] })
-	}
-	return s.TakeGroups(ctx, fsm.Origin{Actor: iam.ActorSystem}, holder.token.User, p, answer.Groups)
+	})
 }
 
 // followProvider repeats the command until all of its answers are handled.
