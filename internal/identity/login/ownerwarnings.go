@@ -28,7 +28,8 @@ const peoplePerStep = 5000
 func (w *ownerWatch) warnOfLapsingKeys(ctx context.Context) {
 	p := w.provider
 	pause := min(w.hour(), access.KeyWarningTime(p)/4)
-	if time.Since(w.warnings.finishedAt) < pause || !w.Mailer.Configured() || p.Disabled {
+	canWarn := w.Mailer.Configured() && w.State.CommandVersion().Has(iam.LapsingKeysAreAnnounced)
+	if time.Since(w.warnings.finishedAt) < pause || !canWarn || p.Disabled {
 		return
 	}
 
