@@ -46,6 +46,9 @@ func (s *Site) run(ctx context.Context, h Handler, q *Request) (*Reply, error) {
 		if len(reply.Location) <= maxLocation || hops == 3 {
 			return reply, nil
 		}
+		if q.sentSecret && fitsInRedirect(reply.Location, cookies) { // the page would keep the form in the history
+			return reply, nil
+		}
 
 		to, err := url.Parse(reply.Location)
 		if err != nil || to.IsAbs() {

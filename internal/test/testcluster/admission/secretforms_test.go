@@ -101,6 +101,10 @@ var secretForms = map[string]func(v *visitor) secretForm{
 		v.addApp()
 		return v.entersPassword(v.authorizeURL()+"&state="+strings.Repeat("s", 1200), `id="factor-submit"`)
 	},
+	"sign-in with a long request and a posted answer": func(v *visitor) secretForm {
+		long := "&response_mode=form_post&state=" + strings.Repeat("s", 1400)
+		return v.entersPassword(v.authorizeURL()+long, `name="code"`)
+	},
 	"second step": func(v *visitor) secretForm {
 		_, codes := v.addApp()
 		v.catchUp()
