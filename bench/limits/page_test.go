@@ -31,7 +31,7 @@ var publishedTables = [][]string{
 		"crowd-introspect-one", "crowd-introspect", "crowd-latency", "crowd-first-introspect",
 		"crowd-refresh", "crowd-service-token", "crowd-login", "crowd-disable",
 	},
-	{"caller-proxy-token", "caller-cookie"},
+	{"proxy-nginx", "proxy-caddy", "proxy-traefik"},
 	{"million-introspect", "million-refresh", "crowd-refresh-writes"},
 	{"crowd-binds-slapd"},
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/subtle"
 	"encoding/base64"
-	"iter"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -56,11 +55,11 @@ func (p *Plain) HasMediaType(media string) bool {
 	return string(named) == media
 }
 
-// Cookies returns the request's cookies, as the general path parses them.
-func (p *Plain) Cookies() iter.Seq2[[]byte, []byte] {
+// CookieHeader returns a header with only the request's cookies, so that both paths parse them alike.
+func (p *Plain) CookieHeader() *fasthttp.RequestHeader {
 	p.cookieParser.Reset()
 	p.cookieParser.SetBytesV(fasthttp.HeaderCookie, p.cookie)
-	return p.cookieParser.Cookies()
+	return &p.cookieParser
 }
 
 // IdentifyBearer sets Caller, and tells whether the request has a token or an API key that is known to be valid, and

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"iter"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -50,7 +49,7 @@ func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
 	}
 
 	p.Method = cmp.Or(string(header.Peek("X-Forwarded-Method")), fasthttp.MethodGet)
-	p.Cookies = readCookies(header.Cookies())
+	p.Cookies = readCookies(header, func([]byte) bool { return true })
 	p.From = x.Origin()
 	return a.verifyCookie(x, p)
 }
@@ -167,10 +166,10 @@ func checkBeforeAllowing(x *engine.Exchange) error {
 }
 
 // readCookies keeps the first of several cookies with one name. Browsers send the cookie with the longest path first.
-func readCookies(all iter.Seq2[[]byte, []byte]) map[string]string {
+func readCookies(header *fasthttp.RequestHeader, isWanted func(name []byte) bool) map[string]string {
 	cookies := map[string]string{}
-	for name, value := range all {
-		if _, seen := cookies[string(name)]; !seen {
+	for name, value := range header.Cookies() {
+		if _, seen := cookies[string(name)]; !seen && isWanted(name) {
 			cookies[string(name)] = string(value)
 		}
 	}

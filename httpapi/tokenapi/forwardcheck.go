@@ -99,7 +99,7 @@ func (q *proxyCheck) headerKiB() (int, error) {
 }
 
 // proxyIgnoresBody tells whether the answer must have no body. nginx never reads the body of a check, and Caddy reads
-// only that of a refusal. An unread body makes them close the connection, and a new one costs fifty checks.
+// only that of a refusal. An unread body makes them close the connection, and a new one costs many checks.
 func (a *API) proxyIgnoresBody(q *proxyCheck, isAllowed bool) bool {
 	mode, isValid := q.mode()
 	if isValid && mode == hosted.ProxyModeUnknown && a.isForWebsite(q) {

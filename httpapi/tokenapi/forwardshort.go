@@ -43,7 +43,7 @@ func (a *API) verifyShort(p *engine.Plain) bool {
 	case byOpenPath:
 		return true
 	case byCookie:
-		visit.Cookies = readCookies(p.Cookies())
+		visit.Cookies = readCookies(p.CookieHeader(), hosted.MayBeSessionCookie)
 		p.Caller.Claims = a.View.KnownCookie(app, visit.SessionCookie(), p.Now)
 		return p.Caller.Claims != nil && a.renderVerified(p, &q)
 	}

@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -92,6 +93,9 @@ func (p *Proxied) newCookie(name, value string) Cookie {
 }
 
 func (p *Proxied) cookie(name string) string { return p.Cookies[p.newCookie(name, "").Name] }
+
+// MayBeSessionCookie is false for the cookies that SessionCookie never reads.
+func MayBeSessionCookie(name []byte) bool { return bytes.Contains(name, []byte(cookieProxySession)) }
 
 // SessionCookie is the value of the site's cookie; "" if the browser has none.
 func (p *Proxied) SessionCookie() string {
