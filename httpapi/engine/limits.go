@@ -30,7 +30,7 @@ const (
 	LimitPassword             // by user: the request tries a password
 	LimitPage                 // by address: a login is several pages, and many people may share an address
 	LimitRefused              // by address, and only for invalid credentials: a page is dozens of requests
-	LimitAPIOrCheck           // LimitAPI, which makes an exception for a user's valid token: gateways check tokens this way
+	LimitAPIOrCheck           // LimitAPI, except for a user's valid token: gateways check tokens this way
 )
 
 // admit counts a request toward all of the limits or none, and refuses it if one is exceeded. Either way, the response headers describe the

@@ -134,8 +134,8 @@ func (h *plainHead) read(text []byte, routes []shortRoute) plainness {
 	return plainWhole
 }
 
-// keepsConnection tells whether the connection goes on with HTTP/1.1. Without TLS, Java offers an upgrade to HTTP/2 with
-// every request, which both paths ignore.
+// keepsConnection tells whether the connection goes on with HTTP/1.1. Without TLS, Java offers an upgrade to HTTP/2
+// with every request, which both paths ignore.
 func (h *plainHead) keepsConnection() bool {
 	connection, upgrade := h.values[fieldConnection], h.values[fieldUpgrade]
 	if upgrade != nil {

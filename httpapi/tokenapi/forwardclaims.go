@@ -17,7 +17,9 @@ func (a *API) applyAccessRules(q *proxyCheck, c *token.Claims, app *iam.Client) 
 }
 
 // appendAllHeaders appends the identity headers, and those of the last application's mapped claims.
-func (a *API) appendAllHeaders(dst []byte, q *proxyCheck, c *token.Claims, apps []*iam.Client, kib int) ([]byte, error) {
+func (a *API) appendAllHeaders(
+	dst []byte, q *proxyCheck, c *token.Claims, apps []*iam.Client, kib int,
+) ([]byte, error) {
 	recipient := c.ClientID
 	if len(apps) > 0 {
 		app := apps[len(apps)-1]

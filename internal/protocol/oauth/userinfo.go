@@ -12,8 +12,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Userinfo returns the claims about the user that the caller's access token allows, as JSON (OpenID Connect Core §5.3).
-// The view caches them, but a changed email address still shows at once.
+// Userinfo returns the claims about the user that the caller's access token allows, as JSON (OpenID Connect Core
+// §5.3). The view caches them, but a changed email address still shows at once.
 func (s *Service) Userinfo(c Caller) (string, error) {
 	user, ok := c.User()
 	if !ok {
