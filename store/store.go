@@ -69,6 +69,8 @@ type Change struct {
 	// HoldersOnly says that the row is a role, group or provider that has kept its name, so that it affects only the
 	// people who hold it. Names affect others too, because claims list groups beside roles and must keep them apart.
 	HoldersOnly bool
+	// JoinsOrganization says that the row is a user who was no account of their organization before.
+	JoinsOrganization bool
 }
 
 // Store is the state on disk plus the unflushed changes. It is safe for concurrent use. The lock order is flushing, mu, writing.

@@ -47,7 +47,13 @@ func (tx *Tx) counted(bucket string, more int) {
 }
 
 // PutUser writes a user.
-func (tx *Tx) PutUser(u iam.User) { users.put(tx, u) }
+func (tx *Tx) PutUser(u iam.User) {
+	joins := !u.Organization.IsZero() && tx.bucket("users_by_group").get(pair(u.Organization, u.ID)) == nil
+	users.put(tx, u)
+	if joins && tx.err == nil {
+		tx.changes[len(tx.changes)-1].JoinsOrganization = true
+	}
+}
 
 // DeleteUser removes a user's row; sessions and revocations are the caller's business.
 func (tx *Tx) DeleteUser(id iam.ID) { users.remove(tx, id[:]) }

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -23,6 +24,8 @@ const (
 	maxCachedKey = 30 * time.Second
 	// maxNoticeTags is the most that one notice names. A larger change empties the caches.
 	maxNoticeTags = 256
+	// maxGatheredTags bounds the tags that widenToOrganizations looks at, because the state machine waits for it.
+	maxGatheredTags = 10_000
 )
 
 // tagKey makes tags opaque: a caller cannot compute the tag of a user whose tokens it has not seen. Streams end with the process.
@@ -79,6 +82,9 @@ func (v *View) CacheTerms(reader *iam.Client, raw []byte, now iam.Time) (tags []
 	if err != nil || m.rights.store.View(func(r *store.Reader) error {
 		u, _ := r.User(user)
 		endBy(u.NextMembershipEnd(now)) // also one that only the reader's access rules depend on
+		if !u.Organization.IsZero() {
+			tags = append(tags, organizationTag(u.Organization))
+		}
 		return nil
 	}) != nil {
 		return nil, 0
@@ -104,6 +110,11 @@ func (v *View) HasCacheLeases() (found bool) {
 func (v *View) CommitWithNotice(changes []store.Change, after uint64) lease.Notice {
 	n := &noticeBuilder{after: after}
 	v.commit(changes, n)
+	if !n.Clear && len(n.Tags) > maxNoticeTags {
+		widen := func(r *store.Reader) error { return n.widenToOrganizations(r, changes) }
+		n.Clear = v.memory.Load().rights.store.View(widen) != nil
+	}
+
 	if n.Clear || len(n.Tags) > maxNoticeTags {
 		return lease.Notice{Clear: true}
 	}
@@ -112,7 +123,23 @@ func (v *View) CommitWithNotice(changes []store.Change, after uint64) lease.Noti
 
 type noticeBuilder struct {
 	lease.Notice
-	after uint64
+	after  uint64
+	people map[string]iam.ID // for each of the Tags, the result of personOf
+}
+
+// add names a tag once. person may be zero.
+func (n *noticeBuilder) add(tag string, person iam.ID) {
+	if n.people == nil {
+		n.people = map[string]iam.ID{}
+	}
+
+	known, isNamed := n.people[tag]
+	if !isNamed {
+		n.Tags = append(n.Tags, tag)
+	}
+
+	n.people[tag] = cmp.Or(known, person)
+	n.Clear = n.Clear || len(n.Tags) > maxGatheredTags
 }
 
 // take is like memory.take, and also adds to the notice. A change that increments rights.general or replaces the cache
@@ -123,16 +150,16 @@ func (n *noticeBuilder) take(m *memory, c store.Change) (rebuild bool) {
 	rebuild = m.take(c)
 	general := rebuild || m.rights.general.Load() != before
 	switch {
-	case n.Clear || len(n.Tags) > maxNoticeTags:
+	case n.Clear:
 	case general && ofOneClient:
-		n.Tags = append(n.Tags, clientTag(clientID))
+		n.add(clientTag(clientID), iam.ID{})
 	case general:
 		n.Clear = true
 	default:
 		tag, known := n.tagOf(c.Row, c.Deleted)
 		n.Clear = !known
 		if tag != "" {
-			n.Tags = append(n.Tags, tag)
+			n.add(tag, personOf(c.Row))
 		}
 	}
 	return rebuild

@@ -72,9 +72,10 @@ func (r *rights) outdateClient(clientID string) {
 	r.clients[clientSlotOf(clientID)].Add(1)
 }
 
-// outdateAffectedPeople is the last step of a commit that has moved rights.general.
-func (r *rights) outdateAffectedPeople(changes []store.Change) {
-	var roles, groups, providers []iam.ID
+// outdateAffectedPeople is the last step of a commit that has moved rights.general, or has changed the given groups of
+// organizations.
+func (r *rights) outdateAffectedPeople(changes []store.Change, groups []iam.ID) {
+	var roles, providers []iam.ID
 	for _, c := range changes {
 		switch row := c.Row.(type) {
 		case iam.User: // a command that changes a role or group need not raise the versions of the users that it writes

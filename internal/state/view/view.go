@@ -85,18 +85,23 @@ func (v *View) Commit(changes []store.Change) { v.commit(changes, nil) }
 func (v *View) commit(changes []store.Change, notice *noticeBuilder) {
 	next, rebuild := *v.memory.Load(), false
 	general := next.rights.general.Load()
+	var groups []iam.ID // of organizations
 	for _, c := range changes {
-		if c.Unreferenced { // the change that refers to it will outdate the answers
-			continue
-		}
-		if notice == nil {
+		switch organization, group := next.onlyOrganizationOf(c.Row); {
+		case c.Unreferenced: // the change that refers to it will outdate the answers
+		case !organization.IsZero():
+			groups = append(groups, group)
+			if notice != nil {
+				notice.add(organizationTag(organization), iam.ID{})
+			}
+		case notice == nil:
 			rebuild = next.take(c) || rebuild
-		} else {
+		default:
 			rebuild = notice.take(&next, c) || rebuild
 		}
 	}
-	if next.rights.general.Load() != general {
-		next.rights.outdateAffectedPeople(changes)
+	if next.rights.general.Load() != general || len(groups) > 0 {
+		next.rights.outdateAffectedPeople(changes, groups)
 	}
 
 	if !rebuild {
