@@ -18,8 +18,8 @@ func (x *Exchange) admitOwn() error {
 	client, _ := x.server.callingClient(x.Caller)
 	return x.admit(
 		"client "+client.ClientID,
-		ratelimit.Limit{Name: "client", Count: ownCount(client.RatePerMinute), Per: time.Minute},
-		ratelimit.Limit{Name: "client_hour", Count: ownCount(client.RatePerHour), Per: time.Hour},
+		ratelimit.Limit{Name: "client", Count: int(client.RatePerMinute), Per: time.Minute},
+		ratelimit.Limit{Name: "client_hour", Count: int(client.RatePerHour), Per: time.Hour},
 	)
 }
 
@@ -38,5 +38,3 @@ func (s *Server) callingClient(c oauth.Caller) (*iam.Client, bool) {
 	}
 	return nil, false
 }
-
-func ownCount(n int64) int { return int(min(n, ratelimit.MaxCount)) }

@@ -143,7 +143,7 @@ func (x *Exchange) admitterFor(setting ratelimit.Limit, endsAccess bool) func(st
 const requestsPerPage = 10
 
 func forPages(limit ratelimit.Limit, name string) ratelimit.Limit {
-	limit.Count = min(limit.Count*requestsPerPage, ratelimit.MaxCount)
+	limit.Count *= requestsPerPage
 	return limit.Named(name)
 }
 
@@ -206,7 +206,7 @@ func (x *Exchange) excusesRegistration(outcome error) bool {
 	}
 
 	limit := x.server.Limits().Register.Named("refused registrations")
-	limit.Count = min(limit.Count*refusalsPerRegistration, ratelimit.MaxCount)
+	limit.Count *= refusalsPerRegistration
 	return x.server.Limiter.Admit(ratelimit.AddressKey(x.ip()), limit).Allowed
 }
 
@@ -263,7 +263,7 @@ func (x *Exchange) admitRefresh(r *oauth.Request) error {
 
 	caller := "session " + session.ID.String()
 	requests := limits.Refresh.Named("refresh requests")
-	requests.Count = min(requests.Count*requestsPerRefresh, ratelimit.MaxCount)
+	requests.Count *= requestsPerRefresh
 	look := x.limitRotations(r, session, limits.Refresh)
 	if !sameDigest(session.Previous, presented.Digest()) {
 		if err := x.applyAdmission(look()); err != nil {

@@ -61,6 +61,15 @@ func (l Limit) MakesExceptions() bool {
 // Off tells whether the limit admits everything.
 func (l Limit) Off() bool { return l.Count <= 0 || l.Per <= 0 }
 
+// Bounded returns a limit that a window can hold. Beyond MaxCount, it keeps the rate and shortens the period.
+func (l Limit) Bounded() Limit {
+	if l.Count > MaxCount {
+		l.Per = time.Duration(float64(l.Per) * MaxCount / float64(l.Count))
+		l.Count = MaxCount
+	}
+	return l
+}
+
 // Named returns the same limit under another name.
 func (l Limit) Named(name string) Limit {
 	l.Name = name

@@ -87,7 +87,7 @@ func (s *Service) applicationGuess(a Attempt, caller, through string) Guess {
 	one := s.Throttle.Limits().Login
 	perName := limitForName(one, nameKey(cmp.Or(a.Name, a.Token)))
 	together := one.Named(one.Name + " through " + through)
-	together.Count = min(one.Count*applicationFactor, ratelimit.MaxCount)
+	together.Count = one.Count * applicationFactor
 	return Guess{
 		throttle: s.Throttle,
 		address:  caller,

@@ -39,6 +39,9 @@ func (s *Service) mergeClient(ctx context.Context, c iam.Client, spec api.Client
 
 	c.ClientID = cmp.Or(spec.ClientID, c.ClientID, c.ID.String())
 	bindClient(intoRow, &spec, new(api.ClientDetails), &c)
+	if err := checkClientRates(old, c); err != nil {
+		return c, err
+	}
 
 	if c.Linux && c.Protocol == "" {
 		c.Protocol = iam.ProtocolLDAP

@@ -189,7 +189,7 @@ func (s *Service) mayGuessAt(clientID string, from netip.Addr) error {
 func (s *Service) guessLimits(clientID string) []ratelimit.Limit {
 	one := s.Guesses()
 	all := one.Named(one.Name + " imported")
-	all.Count = min(one.Count*guessesAtAllClients, ratelimit.MaxCount)
+	all.Count = one.Count * guessesAtAllClients
 	return []ratelimit.Limit{login.LimitForClient(one, clientID), all}
 }
 

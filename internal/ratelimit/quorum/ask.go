@@ -109,8 +109,8 @@ func (r Rule) limit() ratelimit.Limit {
 func rulesOf(limits []ratelimit.Limit) []Rule {
 	var rules []Rule
 	for _, l := range limits {
-		if !l.Off() {
-			rules = append(rules, Rule{Name: l.Name, Count: min(l.Count, ratelimit.MaxCount), Per: min(l.Per, longest)})
+		if l = l.Bounded(); !l.Off() {
+			rules = append(rules, Rule{Name: l.Name, Count: l.Count, Per: min(l.Per, longest)})
 		}
 	}
 	return rules
