@@ -68,7 +68,7 @@ func (a *API) listUsers(
 // number, which could otherwise be found only by counting from the start.
 func userPlace(q engine.List, found accounts.UserPage) engine.Position {
 	value := binary.BigEndian.AppendUint32(nil, uint32(q.Number)+1)
-	return engine.Position{Value: string(append(value, found.Next...))}
+	return engine.Position{Value: string(append(value, found.Next...)), ID: found.Listing}
 }
 
 // userPageQuery selects a page without filters. If the request has a cursor, it sets q.Number to the cursor's page
@@ -88,6 +88,7 @@ func userPageQuery(q *engine.List) (accounts.UserQuery, error) {
 		}
 		q.Number = int(binary.BigEndian.Uint32([]byte(q.After.Value)))
 		find.After = []byte(q.After.Value[4:])
+		find.Listing = q.After.ID
 	}
 	return find, nil
 }

@@ -40,6 +40,8 @@ type UserQuery struct {
 	After []byte // continue after this position in the order …
 	Skip  int    // … or, if After is nil, skip this many users
 	Most  int
+
+	Listing iam.ID // of the page before; it may be zero
 }
 
 // UserPage is the result of a UserQuery.
@@ -47,6 +49,8 @@ type UserPage struct {
 	Users []iam.User
 	Total int
 	Next  []byte // the position of the last user; nil if no more follow
+	// Listing lets the next page use the matches that were found for this one.
+	Listing iam.ID
 }
 
 // maxSorted is the number of matches up to which their rows are read and sorted. More matches are so dense that a walk
@@ -58,12 +62,36 @@ const stepsPerRow = 25
 
 // FindUsers returns one page of users. A row's position in the order does not change when other rows come and go, so
 // paging by position neither repeats nor skips a user. Without a filter, the cost depends on the part of the list that
-// is read. With a filter, or in the order of names, the matches are found in memory.
+// is read. With a filter, or in the order of names, the matches are found in memory; see listing.
 func (s *Service) FindUsers(ctx context.Context, q UserQuery) (UserPage, error) {
 	if q.After != nil {
 		q.Skip = 0
 	}
 
+	most := q.Most
+	if !q.Listing.IsZero() {
+		most *= firstPagesAhead
+	}
+
+	if l := s.listings.take(q); l != nil {
+		page, isCurrent, err := s.nextPage(l, q)
+		if isCurrent || err != nil {
+			return page, err
+		}
+		most = max(most, l.nextSize())
+	}
+
+	l, err := s.findMatches(ctx, q, most)
+	if err != nil {
+		return UserPage{}, err
+	}
+
+	page, _, err := s.nextPage(l, q)
+	return page, err
+}
+
+// findMatches finds up to most users, from the beginning of the page that q asks for.
+func (s *Service) findMatches(ctx context.Context, q UserQuery, most int) (*listing, error) {
 	f := finder{UserQuery: q, store: s.State.Store, filter: store.UserFilter{
 		Text:     norm.NFC.String(q.Search),
 		Verified: q.Verified,
@@ -71,34 +99,31 @@ func (s *Service) FindUsers(ctx context.Context, q UserQuery) (UserPage, error) 
 		Now:      s.Login.Now(),
 		Account:  q.fitsAccount,
 	}}
+	f.Most = most
 
 	if strings.Contains(q.Search, "\x00") { // which separates the texts that are searched
-		return UserPage{}, nil
+		return &f.found, nil
 	}
 	if err := s.State.Read(f.prepare); err != nil || f.nobody {
-		return f.page, err
+		return &f.found, err
 	}
 
 	if f.filtered {
 		if err := f.search(ctx); err != nil {
-			return UserPage{}, err
+			return nil, err
 		}
 	}
 
 	find := f.walk
-	if f.Order == store.UsersByName || (f.filtered && f.page.Total <= max(maxSorted, f.users/stepsPerRow)) {
+	if f.Order == store.UsersByName || (f.filtered && f.found.total <= max(maxSorted, f.users/stepsPerRow)) {
 		find = f.pick
 	}
-	if err := find(ctx); err != nil {
-		return UserPage{}, err
-	}
-	if !f.more {
-		f.page.Next = nil
-	}
-	return f.page, nil
+
+	f.found.isCostly = f.filtered
+	return &f.found, find(ctx)
 }
 
-// finder reads one page.
+// finder finds the matches of one page, which may be a very long one.
 type finder struct {
 	UserQuery
 	store    *store.Store
@@ -115,9 +140,8 @@ type finder struct {
 	best  []placed // the matches that may be on the page or before it
 	limit []byte   // enough matches are at this place or before it
 
-	passed int  // matches before the page
-	more   bool // there is a match after the page
-	page   UserPage
+	passed int // matches before the page
+	found  listing
 }
 
 // fitsAccount checks the conditions that a store.Account decides.
@@ -128,6 +152,9 @@ func (q UserQuery) fitsAccount(u iam.User) bool {
 }
 
 func (f *finder) prepare(r *store.Reader) error {
+	f.found.index = r.Index()
+	f.found.at = f.filter.Now
+
 	byName := f.Email != nil || f.Username != nil
 	if f.Group != "" {
 		group, _ := r.GroupByName(norm.NFC.String(f.Group))
@@ -164,7 +191,7 @@ func (f *finder) prepare(r *store.Reader) error {
 	f.prepareChecks(r)
 	f.users = r.UserCount()
 	if !f.filtered {
-		f.page.Total = f.users
+		f.found.total = f.users
 	}
 	return nil
 }
@@ -251,7 +278,7 @@ func (f *finder) check(r *store.Reader) error {
 		}
 	}
 
-	f.page.Total += len(f.unchecked)
+	f.found.total += len(f.unchecked)
 	f.unchecked = f.unchecked[:0]
 	return nil
 }
@@ -287,13 +314,8 @@ func (f *finder) pick(context.Context) error {
 		f.sortBest()
 
 		rest := f.best[min(f.Skip, len(f.best)):]
-		f.more = len(rest) > f.Most
-		for _, m := range rest[:min(f.Most, len(rest))] {
-			f.page.Next = m.place
-			if u, ok := r.User(m.id); ok { // otherwise the user was deleted in the meantime
-				f.page.Users = append(f.page.Users, u)
-			}
-		}
+		f.found.more = len(rest) > f.Most
+		f.found.ahead = slices.Clone(rest[:min(f.Most, len(rest))])
 		return nil
 	})
 }
@@ -305,7 +327,7 @@ func (f *finder) walk(ctx context.Context) error {
 	after := f.After
 	return f.inViews(ctx, func(r *store.Reader) (more bool) {
 		after, more = r.WalkUsers(f.Order, after, f.Descending, rowsAtOnce, f.look)
-		return more && !f.more
+		return more && !f.found.more
 	})
 }
 
@@ -318,12 +340,12 @@ func (f *finder) look(at store.UserAt) bool {
 	switch {
 	case f.passed < f.Skip:
 		f.passed++
-	case len(f.page.Users) < f.Most:
-		f.page.Users, f.page.Next = append(f.page.Users, at.User()), bytes.Clone(at.Place)
+	case len(f.found.ahead) < f.Most:
+		f.found.ahead = append(f.found.ahead, placed{bytes.Clone(at.Place), at.ID()})
 	default:
-		f.more = true
+		f.found.more = true
 	}
-	return !f.more
+	return !f.found.more
 }
 
 // inViews calls fn in one view of the state after another, as long as it says that there is more.

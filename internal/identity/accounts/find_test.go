@@ -121,9 +121,10 @@ func compare(t *testing.T, people *login.Service, q accounts.UserQuery, want []i
 	t.Helper()
 	for _, byCursor := range []bool{true, false} {
 		var got []iam.ID
-		q.After, q.Skip = nil, 0
+		q.After, q.Skip, q.Listing = nil, 0, iam.ID{}
+		service := accounts.New(people)
 		for pages := 0; ; pages++ {
-			page, err := accounts.New(people).FindUsers(t.Context(), q)
+			page, err := service.FindUsers(t.Context(), q)
 			if err != nil || page.Total != len(want) || pages > len(want) {
 				t.Fatalf("%+v: total %d, want %d, %v", q, page.Total, len(want), err)
 			}
@@ -137,7 +138,7 @@ func compare(t *testing.T, people *login.Service, q accounts.UserQuery, want []i
 			}
 
 			if byCursor {
-				q.After = page.Next
+				q.After, q.Listing = page.Next, page.Listing
 			} else {
 				q.Skip += q.Most
 			}

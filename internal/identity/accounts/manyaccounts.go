@@ -194,24 +194,29 @@ func (s *Service) changeMany(ctx context.Context, part Part, change UserChange, 
 // refusalsOfOneAccount don't keep a change from the other accounts.
 var refusalsOfOneAccount = []iam.Code{iam.Forbidden, iam.InsufficientScope, iam.PreconditionFailed, iam.NotFound}
 
+// choosePart reads the users in small batches, because the next part must read again those that this one doesn't reach.
 func choosePart(r *store.Reader, after iam.ID, choose chooser) (chosen []iam.User, done PartDone) {
-	users := r.Users(after, maxReadInPart)
-	for _, u := range users {
-		if len(chosen)+len(done.Skipped) == maxChangedInPart {
-			return chosen, done
+	done.Next = after
+	for range maxReadInPart / maxChangedInPart {
+		users := r.Users(done.Next, maxChangedInPart)
+		for _, u := range users {
+			if len(chosen)+len(done.Skipped) == maxChangedInPart {
+				return chosen, done
+			}
+
+			switch concerned, obstacle := choose(r, u); {
+			case concerned && obstacle != "":
+				done.Skipped = append(done.Skipped, Skipped{u.Username, obstacle})
+			case concerned:
+				chosen = append(chosen, u)
+			}
+			done.Next = u.ID
 		}
 
-		switch concerned, obstacle := choose(r, u); {
-		case concerned && obstacle != "":
-			done.Skipped = append(done.Skipped, Skipped{u.Username, obstacle})
-		case concerned:
-			chosen = append(chosen, u)
+		if len(users) < maxChangedInPart {
+			done.Next = iam.ID{}
+			break
 		}
-		done.Next = u.ID
-	}
-
-	if len(users) < maxReadInPart {
-		done.Next = iam.ID{}
 	}
 	return chosen, done
 }

@@ -17,6 +17,8 @@ type Service struct {
 	State *state.State
 	Login *login.Service // checks passwords, and has the settings, the clock and the mailer
 	Links Links
+
+	listings listings
 }
 
 // New returns a service for the accounts that sign in with l.
