@@ -167,6 +167,12 @@ func (c *Client) tagged(ctx context.Context, method, path string, in, out any) (
 		}
 	}
 
+	if timeout, applies := callTimeoutOf(ctx); applies {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+
 	if c.pause != nil && method == http.MethodGet {
 		return c.readWithPauses(ctx, path, out)
 	}
@@ -240,8 +246,7 @@ func (c *Client) once(ctx context.Context, method, path string, in []byte, out a
 	return resp.Header.Get("ETag"), nil
 }
 
-// stream returns the body of a response that may not fit in memory. The caller must close it.
-func (c *Client) stream(ctx context.Context, path string) (io.ReadCloser, error) {
+func (c *Client) openStream(ctx context.Context, path string) (io.ReadCloser, error) {
 	if err := checkPath(path); err != nil {
 		return nil, err
 	}

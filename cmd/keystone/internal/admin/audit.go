@@ -106,7 +106,7 @@ func auditListCommand() *cobra.Command {
 
 		setView()
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
-			events, err := listAudit(ctx, c, q, most)
+			events, err := listAudit(ctx, cmd, c, q, most)
 			if err != nil {
 				return fmt.Errorf("the audit log cannot be read: %w", err)
 			}
@@ -120,10 +120,15 @@ func auditListCommand() *cobra.Command {
 }
 
 // listAudit reads pages of events until it has the wanted number, or there are no more.
-func listAudit(ctx context.Context, c *client.Client, q client.AuditQuery, most int) (all api.AuditEvents, err error) {
+func listAudit(
+	ctx context.Context, cmd *cobra.Command, c *client.Client, q client.AuditQuery, most int,
+) (all api.AuditEvents, err error) {
+	progress := cli.NewProgress(cmd.ErrOrStderr())
 	for {
 		q.PerPage = min(100, most-len(all.Events))
 		page, err := c.AuditEvents(ctx, q)
+		progress.End()
+
 		if err != nil {
 			return all, err
 		}
@@ -142,6 +147,7 @@ func listAudit(ctx context.Context, c *client.Client, q client.AuditQuery, most 
 		}
 
 		q.Cursor = *page.NextCursor
+		progress.Report("Found %d of up to %d events.", len(events), most)
 	}
 }
 

@@ -46,7 +46,7 @@ sign-in is listed if the user has had no listed sign-in for an hour, or if it us
 			return err
 		}
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
-			events, err := listAudit(ctx, c, q, most)
+			events, err := listAudit(ctx, cmd, c, q, most)
 			if err != nil {
 				return fmt.Errorf("the audit log cannot be read: %w", err)
 			}

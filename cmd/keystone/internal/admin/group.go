@@ -205,6 +205,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			var total api.MembersChanged
+			sent := 0
 			for people := range slices.Chunk(args[1:], api.MaxMemberChanges) {
 				change := request(people)
 				change.Until = until
@@ -221,6 +222,9 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				total.Removed += done.Removed
 				total.Updated += done.Updated
 				total.ExpireSooner += done.ExpireSooner
+				if sent += len(people); sent < len(args[1:]) {
+					fmt.Fprintf(cmd.ErrOrStderr(), "Went through %d of %d people.\n", sent, len(args[1:]))
+				}
 			}
 
 			noteOtherEnds(cmd, args[0], args[1:], total)

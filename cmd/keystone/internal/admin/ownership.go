@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
@@ -149,20 +150,12 @@ type changePart func(ctx context.Context, name string, r api.AccountsRequest) (a
 // changeManyAccounts sends all parts of a change, and prints their sum. verb begins the summary.
 func changeManyAccounts(ctx context.Context, cmd *cobra.Command, verb string, send changePart, name string) error {
 	isDryRun, _ := cmd.Flags().GetBool("dry-run") // false for a command without that flag
-	total := api.AccountsChanged{Skipped: []api.SkippedAccount{}}
-	for r, more := (api.AccountsRequest{DryRun: isDryRun}), true; more; {
-		part, err := send(ctx, name, r)
-		if err != nil && total.Changed > 0 {
-			return fmt.Errorf("the command stopped after %d accounts, so run it again: %w", total.Changed, err)
-		}
-		if err != nil {
-			return err
-		}
-
-		total.Changed += part.Changed
-		total.Skipped = append(total.Skipped, part.Skipped...)
-		total.LosingCredentials = append(total.LosingCredentials, part.LosingCredentials...)
-		r.After, more = part.Next, part.Next != ""
+	total, err := sendAllParts(ctx, cmd, send, name, api.AccountsRequest{DryRun: isDryRun})
+	if err != nil && total.Changed > 0 && !isDryRun {
+		return fmt.Errorf("the command stopped after %d accounts, so run it again: %w", total.Changed, err)
+	}
+	if err != nil {
+		return err
 	}
 
 	rows := []table.Row{{"changed", total.Changed}}
@@ -183,4 +176,33 @@ func changeManyAccounts(ctx context.Context, cmd *cobra.Command, verb string, se
 		return nil
 	}
 	return describe(cmd, total, rows...)
+}
+
+// sendAllParts returns the sum of the parts that have succeeded.
+func sendAllParts(
+	ctx context.Context, cmd *cobra.Command, send changePart, name string, r api.AccountsRequest,
+) (api.AccountsChanged, error) {
+	progress := cli.NewProgress(cmd.ErrOrStderr())
+	total := api.AccountsChanged{Skipped: []api.SkippedAccount{}}
+	for {
+		part, err := send(ctx, name, r)
+		progress.End()
+
+		if operator.AwaitRateLimit(ctx, cmd.ErrOrStderr(), err) {
+			continue
+		}
+		if err != nil {
+			return total, err
+		}
+
+		total.Changed += part.Changed
+		total.Skipped = append(total.Skipped, part.Skipped...)
+		total.LosingCredentials = append(total.LosingCredentials, part.LosingCredentials...)
+		if part.Next == "" {
+			return total, nil
+		}
+
+		r.After = part.Next
+		progress.Report("Went through %s so far.", plural.Count(total.Changed+len(total.Skipped), "account", "accounts"))
+	}
 }

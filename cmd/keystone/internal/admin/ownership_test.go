@@ -1,11 +1,17 @@
 package admin
 
 import (
+	"context"
+	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
 )
 
 func TestStateShowsThatKeysHaveLapsed(t *testing.T) {
@@ -22,4 +28,31 @@ func TestStateShowsThatKeysHaveLapsed(t *testing.T) {
 			t.Errorf("with keys until %v, the state is %q", c.keysUntil, state)
 		}
 	}
+}
+
+func TestPartsOutlastTheRateLimitAndShowProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		requests := 0
+		send := func(_ context.Context, _ string, r api.AccountsRequest) (part api.AccountsChanged, err error) {
+			time.Sleep(10 * time.Second)
+			if requests++; requests == 20 {
+				return part, &client.Error{Status: http.StatusTooManyRequests, RetryAfter: time.Minute}
+			}
+
+			if len(r.After) < 39 {
+				part.Next = r.After + "x"
+			}
+			part.Changed = 100
+			return part, nil
+		}
+
+		var stderr strings.Builder
+		cmd := new(cobra.Command)
+		cmd.SetErr(&stderr)
+
+		total, err := sendAllParts(t.Context(), cmd, send, "acme", api.AccountsRequest{})
+		if err != nil || total.Changed != 4000 || strings.Count(stderr.String(), "so far") != 39 {
+			t.Errorf("changed %d accounts: %v\n%s", total.Changed, err, &stderr)
+		}
+	})
 }

@@ -111,7 +111,7 @@ func listUsers(ctx context.Context, cmd *cobra.Command, c *client.Client, q clie
 		printer = new(userJSON)
 	}
 
-	page, count, err := readUsers(ctx, c, q, all || asCSV, printer.add)
+	page, count, err := readUsers(ctx, cmd, c, q, all || asCSV, printer.add)
 	if err != nil {
 		return err
 	}
@@ -128,10 +128,13 @@ func listUsers(ctx context.Context, cmd *cobra.Command, c *client.Client, q clie
 // readUsers calls add with each user of the first page, or of all pages. It returns the first page's numbers with the
 // last page's cursor.
 func readUsers(
-	ctx context.Context, c *client.Client, q client.UserQuery, all bool, add func(api.User) error,
+	ctx context.Context, cmd *cobra.Command, c *client.Client, q client.UserQuery, all bool, add func(api.User) error,
 ) (page api.Page, count int, err error) {
+	progress := cli.NewProgress(cmd.ErrOrStderr())
 	for {
 		list, err := c.Users(ctx, q)
+		progress.End()
+
 		if err != nil {
 			return page, count, err
 		}
@@ -159,6 +162,7 @@ func readUsers(
 		}
 
 		q.Cursor = *list.NextCursor
+		progress.Report("Read %d of %d users.", count, page.Total)
 	}
 }
 

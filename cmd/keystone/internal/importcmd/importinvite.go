@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
@@ -76,6 +77,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 	w := csv.NewWriter(file)
 	hasCodes := beginsWith(file, invitationsHeader)
 	invited := 0
+	progress := cli.NewProgress(tell)
 	for request := (api.ImportInvitationsRequest{}); ; {
 		if ctx.Err() != nil {
 			return errors.New("interrupted while creating invitations: run the command again to invite the remaining people")
@@ -85,6 +87,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), importPatience)
 		page, err := c.InviteImported(limited, source, request)
 		cancel()
+		progress.End()
 
 		if err != nil {
 			return fmt.Errorf("all people were imported, but some were not invited. Run the command again to invite them.\nCause: %w", err)
@@ -111,5 +114,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 				plural.Count(invited, "invitation link", "invitation links"), file.Name())
 			return nil
 		}
+
+		progress.Report("Invited %d so far.", invited)
 	}
 }

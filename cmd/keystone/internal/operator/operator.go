@@ -25,7 +25,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/text/typed"
 )
 
-// AskTimeout limits how long a command waits for a response. On a busy machine, hashing one password may take several
+// AskTimeout limits how long a command waits for each response. On a busy machine, hashing one password may take several
 // seconds, and changes are retried until they get a response.
 const AskTimeout = time.Minute
 
@@ -137,9 +137,7 @@ func withToken(cmd *cobra.Command, url string, use func(ctx context.Context, c *
 	defer c.Close()
 
 	cmd.SetContext(cli.WithOwnScopes(cmd.Context(), token))
-	ctx, cancel := context.WithTimeout(cmd.Context(), AskTimeout+longestPause)
-	defer cancel()
-
+	ctx := client.WithCallTimeout(cmd.Context(), AskTimeout+longestPause)
 	err = use(ctx, c.WithReadPause(pauseAtRateLimit(cmd.ErrOrStderr())))
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
 		return fmt.Errorf("%w\nGive the cluster's certificate authority with --ca or %s", err, cli.CAVariable)
@@ -195,10 +193,7 @@ func OverSocket(cmd *cobra.Command, use func(ctx context.Context, c *client.Clie
 	}
 	defer c.Close()
 
-	ctx, cancel := context.WithTimeout(cmd.Context(), AskTimeout)
-	defer cancel()
-
-	err = use(ctx, c)
+	err = use(client.WithCallTimeout(cmd.Context(), AskTimeout), c)
 	if errors.Is(err, syscall.ECONNREFUSED) { // the socket of a node that was killed
 		return ErrNoNode(folder)
 	}

@@ -2,8 +2,10 @@ package operator
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 
 	"github.com/keystone-auth/keystone/client"
@@ -11,7 +13,7 @@ import (
 
 const (
 	longestPause   = time.Minute      // the period of the default rate limit
-	timeAfterPause = 15 * time.Second // what a pause must leave for the rest of the command
+	timeAfterPause = 15 * time.Second // what a pause must leave for the repeated read
 )
 
 type noPauseKey struct{}
@@ -30,13 +32,25 @@ func pauseAtRateLimit(stderr io.Writer) client.Pause {
 		if !hasTime || ctx.Value(noPauseKey{}) != nil {
 			return false
 		}
+		return pause(ctx, stderr, retryAfter)
+	}
+}
 
-		fmt.Fprintf(stderr, "Reached the node's rate limit. Waiting %s before trying again.\n", retryAfter)
-		select {
-		case <-time.After(retryAfter):
-			return true
-		case <-ctx.Done():
-			return false
-		}
+// AwaitRateLimit waits if the rate limit has refused a part of a long job, and tells whether to send that part again.
+func AwaitRateLimit(ctx context.Context, stderr io.Writer, err error) bool {
+	refusal, isRefusal := errors.AsType[*client.Error](err)
+	if !isRefusal || refusal.Status != http.StatusTooManyRequests {
+		return false
+	}
+	return refusal.RetryAfter > 0 && refusal.RetryAfter <= longestPause && pause(ctx, stderr, refusal.RetryAfter)
+}
+
+func pause(ctx context.Context, stderr io.Writer, retryAfter time.Duration) bool {
+	fmt.Fprintf(stderr, "Reached the node's rate limit. Waiting %s before trying again.\n", retryAfter)
+	select {
+	case <-time.After(retryAfter):
+		return true
+	case <-ctx.Done():
+		return false
 	}
 }

@@ -26,8 +26,8 @@ import (
 // The review looks at requests and not at commands, so that a new command cannot forget it.
 
 // withSiteReview runs a command, and shows what sites would lose before it changes anything. At a terminal, it then
-// aborts the command, asks, and runs the command again, so that the user's time to think does not count against the
-// request's time limit. Scripts continue without a question, unless stopsScript says otherwise.
+// aborts the command, asks, and runs the command again, because its reads may be outdated by then.
+// Scripts continue without a question, unless stopsScript says otherwise.
 func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, use func(context.Context, *client.Client) error) error {
 	yes, _ := cmd.Flags().GetBool("yes")
 	question := ""
@@ -59,9 +59,7 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 	if err := cli.Confirm(cmd, question); err != nil {
 		return err
 	}
-	again, cancel := context.WithTimeout(cmd.Context(), AskTimeout+longestPause)
-	defer cancel()
-	return use(again, c)
+	return use(ctx, c)
 }
 
 // printLastingLoss prints the losses that undoing the change may not repair. It returns what to confirm, or "" if there are none.
