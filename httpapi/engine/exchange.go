@@ -124,6 +124,7 @@ func (s *Server) serve(rt *Route, h handler) fasthttp.RequestHandler {
 		status, took := ctx.Response.StatusCode(), time.Since(x.start)
 		m.observe(status, took)
 		x.log(status, took)
+		x.countCheck()
 	}
 }
 

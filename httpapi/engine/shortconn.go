@@ -53,17 +53,25 @@ type shortConn struct {
 	host     string    // the last Host header that was accepted
 	allowed  []string  // the allowed hosts at that time
 	clientID string    // the last client ID presented, so that the next request need not allocate a string
+
+	checks *checkCounts // nil before the first token check
 }
 
 // NetConn returns the underlying connection.
 func (c *shortConn) NetConn() net.Conn { return c.Conn }
 
+// shortConnOf returns nil for a connection without a short path.
+func shortConnOf(c net.Conn) *shortConn {
+	if secure, ok := c.(shortTLSConn); ok {
+		return secure.shortConn
+	}
+	short, _ := c.(*shortConn)
+	return short
+}
+
 // followState is a ConnState hook that tells a shortConn whether fasthttp is waiting for a new request.
 func followState(c net.Conn, state fasthttp.ConnState) {
-	if secure, ok := c.(shortTLSConn); ok {
-		c = secure.shortConn
-	}
-	if short, ok := c.(*shortConn); ok && (state == fasthttp.StateIdle || state == fasthttp.StateActive) {
+	if short := shortConnOf(c); short != nil && (state == fasthttp.StateIdle || state == fasthttp.StateActive) {
 		short.idle, short.armed = state == fasthttp.StateIdle, time.Time{}
 	}
 }
@@ -109,6 +117,7 @@ func (c *shortConn) Read(buffer []byte) (int, error) {
 			return have, nil
 		}
 
+		c.countCheck(head.route.Route, c.clientID)
 		have = copy(buffer, buffer[size:have])
 	}
 }

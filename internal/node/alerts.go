@@ -52,6 +52,7 @@ func (n *Node) connectSelfCheck(c *httpapi.Config) {
 // start begins the periodic checks. Call it after everything that the doctor examines has started.
 func (s *selfCheck) start(ctx context.Context) (end func()) {
 	cluster.Offer(s.node.cluster, alertsPath, func(context.Context, struct{}) ([]alerts.Report, error) { return s.watch.Own(), nil })
+	cluster.Offer(s.node.cluster, reconnectsPath, s.node.ownReconnectingCallers)
 	cluster.Offer(s.node.cluster, diagnosticsPath, s.ownDiagnostics)
 	cluster.Offer(s.node.cluster, metricsAccessPath, s.node.ownMetricsAccess)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))

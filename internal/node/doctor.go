@@ -43,6 +43,7 @@ func (n *Node) localFacts() doctor.Local {
 	facts.CutHeaders = n.clientsWithCutHeaders
 	facts.MailTroubles = n.mailTroubles
 	facts.UntoldLogouts = n.outbox.Untold
+	facts.ReconnectingCallers = n.reconnectingCallers
 	if !c.TLS.Enabled() {
 		at, ok := n.http.Addr().(*net.TCPAddr)
 		facts.Cleartext = ok && !at.IP.IsLoopback() && !n.server.HasTrustedProxies()

@@ -74,6 +74,9 @@ type Local struct {
 	// UntoldLogouts is outbox.Outbox.Untold. It may be nil.
 	UntoldLogouts func(*store.Reader) (failing []string, missed map[string][]iam.ID)
 
+	// ReconnectingCallers names those that open a new connection for most token checks. It asks all nodes, and may be nil.
+	ReconnectingCallers func() []string
+
 	// Hashing returns the condition of each node by its name. It asks all nodes, and may be nil.
 	Hashing func() map[string]secret.Condition
 	// TryPublicURL requests the public URL at the shared address. If shared is "", it uses the address that the URL's
@@ -140,6 +143,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkCluster(cluster)
 	e.checkNodes(cluster.Nodes)
 	e.checkSlowCallers(cluster.Nodes)
+	e.checkReconnectingCallers()
 	e.checkSharedAddress(cluster)
 	e.checkSingleMachineURL(cluster)
 	e.checkURLOnOneMachine(cluster.Nodes)

@@ -12,6 +12,7 @@ import (
 
 const (
 	slowCallers        code = "slow_callers"
+	callersReconnect   code = "callers_reconnect"
 	auditRetentionCut  code = "audit_retention_shortened"
 	recordFewerCommand      = "keystone settings set KEYSTONE_AUDIT_REFRESHES=daily"
 )
@@ -21,6 +22,11 @@ var trafficTexts = []text{
 		slowCallers, advice, "%d {process that caches|processes that cache} token checks {has|have} repeatedly delayed revocations in the last ten minutes.",
 		"Check the load and the network of each process. After three late answers in a minute, a process must work without its cache for a minute. " +
 			"The service's other processes keep their caches.", showStatus, "reference/services.html#cache-leases",
+	},
+	{
+		callersReconnect, advice, "%d {caller opens|callers open} a new connection for most token checks. Over TLS, that costs a node dozens of times as much as the check.",
+		"In a service, use an SDK, or create one HTTP client and use it for all checks. In a proxy or load balancer, keep the connections to Keystone open.",
+		"keystone proxy config PROXY", "reference/services.html#keep-connections-open",
 	},
 	{
 		auditRetentionCut, advice, "At its present rate, the audit log reaches back only about %d of the %d days in KEYSTONE_AUDIT_KEEP_DAYS, because it is limited to %d entries.",
@@ -42,6 +48,13 @@ func (e *examination) checkSlowCallers(nodes []api.Node) {
 	}
 
 	e.reportEach(slowCallers, iam.ScopeReadCluster, names)
+}
+
+func (e *examination) checkReconnectingCallers() {
+	if e.local.ReconnectingCallers != nil {
+		names := slices.Sorted(slices.Values(e.local.ReconnectingCallers()))
+		e.reportEach(callersReconnect, iam.ScopeReadCluster, slices.Compact(names))
+	}
 }
 
 // checkAuditRetention warns once the log is half full, and so before the limit deletes anything. An emptier log says little about the

@@ -39,8 +39,8 @@ def run(cluster, service, closing, monkeypatch):
         code = code.replace("http://localhost:8000", url).replace('SECRET"],', f'SECRET"], timeout={timeout},')
         names = {"__name__": "example"}
         exec(code.replace('SECRET"]),', f'SECRET"]), timeout={timeout},'), names)
-        if "tokens" in names:
-            closing(names["tokens"])
+        for client in names.keys() & {"tokens", "keystone"}:
+            closing(names[client])
         return names
 
     return execute
