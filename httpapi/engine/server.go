@@ -107,10 +107,12 @@ type Server struct {
 	connectionCounts connectionCounts
 	unused           unusedConnections
 	forged           pauses
+	prepaid          prepaidChanges
 	// warnedOfProxy is set once the warning about an untrusted proxy has been logged.
 	warnedOfProxy atomic.Bool
 	proxies       proxyWatch
 	pagePaths     []string
+	reconnects    *reconnectWatch
 }
 
 // New creates a server for the routes. It does not start serving.
@@ -120,6 +122,7 @@ func New(c Config, routes []Route) *Server {
 	fasthttp.SetBodySizePoolLimit(maxReusedBuffer, maxReusedBuffer) // or each connection keeps its largest response buffer
 	s.life, s.end = context.WithCancel(context.Background())
 	s.metrics = newMetrics(c)
+	s.reconnects = newReconnectWatch(c.Registry)
 	c.Registry.MustRegister(prometheus.NewGaugeFunc(
 		prometheus.GaugeOpts{
 			Name: "keystone_http_connections",

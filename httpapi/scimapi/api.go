@@ -67,7 +67,7 @@ func (a *API) Routes() []engine.Route {
 		}
 	}
 
-	// Directories send what has changed as fast as they can, so only refused requests are counted.
+	// Directories send what has changed as fast as they can, so their changes are counted instead of their requests.
 	return engine.Group{
 		Path:      scim.Path,
 		Auth:      engine.Directory,
@@ -204,7 +204,7 @@ func caller(x *engine.Exchange) scim.Caller {
 	if x.Caller.IsDirectory() { // the request stays in the organization even if the client is deleted meanwhile
 		origin.Agent = access.DirectoryOf(x.Caller.Client.Organization)
 	}
-	return scim.Caller{By: by, Origin: origin, Match: x.IfMatch}
+	return scim.Caller{By: by, Origin: origin, Match: x.IfMatch, Count: x.AdmitDirectoryChanges}
 }
 
 func fields(x *engine.Exchange) scim.Fields {

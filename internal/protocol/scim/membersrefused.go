@@ -25,7 +25,8 @@ func isMemberRefusal(err error) bool {
 // unless the removals fail for another reason, which tells the directory to repeat the request.
 func (s *Service) removeDespite(ctx context.Context, c Caller, m *membership, refusal error) error {
 	isOutdated := m.target.checkVersion(c) != nil
-	if !isMemberRefusal(refusal) || m.implied || isOutdated {
+	sparesRemovals := isMemberRefusal(refusal) || iam.CodeOf(refusal) == iam.RateLimitExceeded
+	if !sparesRemovals || m.implied || isOutdated {
 		return refusal
 	}
 
