@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -331,7 +330,7 @@ func admitVisitor(v *View, r *store.Reader, id iam.ID, now iam.Time) (*token.Cla
 // nextRuleChange returns the first instant at which an admitted person may lose something although no row is written.
 func nextRuleChange(r *store.Reader, entry access.Entry, now iam.Time) iam.Time {
 	settings, _ := r.Settings()
-	ends := []iam.Time{math.MaxInt64, entry.User.ExpiresAt, entry.User.NextMembershipEnd(now), settings.GracePeriodEnd(now)}
+	ends := []iam.Time{entry.LapsesAt(r), entry.User.ExpiresAt, entry.User.NextMembershipEnd(now), settings.GracePeriodEnd(now)}
 	if access.EndsWithFeed(r, entry.User, entry.Client) {
 		term, _ := r.FeedTerm()
 		ends = append(ends, term.ValidUntil)
