@@ -126,7 +126,7 @@ func reportCommand() *cobra.Command {
 			}
 
 			all := api.AccessReport{ClientID: clientID, Users: []api.AccessUser{}}
-			if err := walk(client.ListQuery{PerPage: 100}, func(q client.ListQuery) (*string, error) {
+			if err := walkShowing(cmd, client.ListQuery{PerPage: 100}, func(q client.ListQuery) (*string, error) {
 				part, err := c.AccessReport(ctx, clientID, q)
 				all.Users = append(all.Users, part.Users...)
 				all.SiteUsers = part.SiteUsers

@@ -84,7 +84,7 @@ func requestListCommand() *cobra.Command {
 			}
 
 			all := api.AccessRequests{Requests: []api.AccessRequest{}}
-			if err := walk(client.ListQuery{PerPage: 100, Filters: groupFilter(*group)}, func(q client.ListQuery) (*string, error) {
+			if err := walkShowing(cmd, client.ListQuery{PerPage: 100, Filters: groupFilter(*group)}, func(q client.ListQuery) (*string, error) {
 				part, err := list(ctx, q)
 				all.Requests = append(all.Requests, part.Requests...)
 				return part.NextCursor, err

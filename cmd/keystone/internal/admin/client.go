@@ -64,7 +64,7 @@ func listClients(ctx context.Context, cmd *cobra.Command, c *client.Client, q cl
 	}
 
 	var all api.Clients
-	if err := walk(q, func(q client.ListQuery) (*string, error) {
+	if err := walkShowing(cmd, q, func(q client.ListQuery) (*string, error) {
 		page, err := c.Clients(ctx, q)
 		all.Clients, all.Page = append(all.Clients, page.Clients...), page.Page
 		return page.NextCursor, err

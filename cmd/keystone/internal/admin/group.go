@@ -40,7 +40,7 @@ func groupCommand() *cobra.Command {
 
 func listGroups(ctx context.Context, cmd *cobra.Command, c *client.Client, q client.ListQuery) error {
 	var all api.Groups
-	if err := walk(q, func(q client.ListQuery) (*string, error) {
+	if err := walkShowing(cmd, q, func(q client.ListQuery) (*string, error) {
 		page, err := c.Groups(ctx, q)
 		all.Groups, all.Page = append(all.Groups, page.Groups...), page.Page
 		return page.NextCursor, err
@@ -149,7 +149,7 @@ func groupUpdateCommand() *cobra.Command {
 
 func listMembers(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
 	all := api.GroupMembers{Members: []api.GroupMember{}}
-	if err := walk(client.ListQuery{PerPage: 100}, func(q client.ListQuery) (*string, error) {
+	if err := walkShowing(cmd, client.ListQuery{PerPage: 100}, func(q client.ListQuery) (*string, error) {
 		part, err := c.GroupMembers(ctx, name, q)
 		all.Members = append(all.Members, part.Members...)
 		return part.NextCursor, err

@@ -32,7 +32,7 @@ func organizationCommand() *cobra.Command {
 
 func listOrganizations(ctx context.Context, cmd *cobra.Command, c *client.Client, q client.ListQuery) error {
 	all := api.Organizations{Organizations: []api.Organization{}}
-	if err := walk(q, func(q client.ListQuery) (*string, error) {
+	if err := walkShowing(cmd, q, func(q client.ListQuery) (*string, error) {
 		page, err := c.Organizations(ctx, q)
 		all.Organizations, all.Page = append(all.Organizations, page.Organizations...), page.Page
 		return page.NextCursor, err

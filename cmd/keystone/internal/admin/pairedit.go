@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -57,6 +58,9 @@ func keptPairs[V any](f *pflag.FlagSet, flag string, now map[string]V) (map[stri
 
 // repeatIfOvertaken repeats a change that is based on what it has read, until no other change has come in between.
 func repeatIfOvertaken[T any](ctx context.Context, change func() (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, operator.AskTimeout)
+	defer cancel()
+
 	for {
 		changed, err := change()
 		if client.CodeOf(err) != string(iam.PreconditionFailed) {

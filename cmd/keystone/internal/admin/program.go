@@ -90,6 +90,20 @@ func walk(q client.ListQuery, page func(client.ListQuery) (next *string, err err
 	}
 }
 
+// walkShowing is walk for a list that the command prints, so that the user waits for it.
+func walkShowing(cmd *cobra.Command, q client.ListQuery, page func(client.ListQuery) (*string, error)) error {
+	progress := cli.NewProgress(cmd.ErrOrStderr())
+	defer progress.End()
+
+	number := 0
+	return walk(q, func(q client.ListQuery) (*string, error) {
+		if number++; number > 1 {
+			progress.Report("Reading page %d.", number)
+		}
+		return page(q)
+	})
+}
+
 // describe prints one resource as a table with a row for each field. The resource's name is not used as the header,
 // because a header loses its letter case.
 func describe(cmd *cobra.Command, answer any, fields ...table.Row) error {

@@ -27,7 +27,7 @@ func roleCommand() *cobra.Command {
 
 func listRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, q client.ListQuery) error {
 	var all api.Roles
-	if err := walk(q, func(q client.ListQuery) (*string, error) {
+	if err := walkShowing(cmd, q, func(q client.ListQuery) (*string, error) {
 		page, err := c.Roles(ctx, q)
 		all.Roles, all.Page = append(all.Roles, page.Roles...), page.Page
 		return page.NextCursor, err

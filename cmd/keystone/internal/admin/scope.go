@@ -24,7 +24,7 @@ func scopeCommand() *cobra.Command {
 
 func listScopes(ctx context.Context, cmd *cobra.Command, c *client.Client, q client.ListQuery) error {
 	var all api.Scopes
-	if err := walk(q, func(q client.ListQuery) (*string, error) {
+	if err := walkShowing(cmd, q, func(q client.ListQuery) (*string, error) {
 		page, err := c.Scopes(ctx, q)
 		all.Scopes, all.Page = append(all.Scopes, page.Scopes...), page.Page
 		return page.NextCursor, err

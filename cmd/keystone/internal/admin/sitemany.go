@@ -85,7 +85,9 @@ type siteOutcome struct {
 // up the others, and fails only at the end. did is the verb of the summary, such as "Retired".
 func (s siteCall) eachSite(sites []api.Site, did string, do func(context.Context, api.Site) (result string, err error)) error {
 	outcomes, rows, failed := []siteOutcome{}, []table.Row{}, 0
-	for _, site := range sites {
+	progress := cli.NewProgress(s.cmd.ErrOrStderr())
+	for i, site := range sites {
+		progress.Report("Site %d of %d.", i+1, len(sites))
 		o := siteOutcome{Name: site.Name}
 		if err := s.withinRateLimit(func(ctx context.Context) (err error) {
 			o.Result, err = do(ctx, site)
@@ -99,6 +101,7 @@ func (s siteCall) eachSite(sites []api.Site, did string, do func(context.Context
 		rows = append(rows, table.Row{o.Name, o.Result + o.Problem})
 	}
 
+	progress.End()
 	s.announce("%s %d of %s.", did, len(sites)-failed, plural.Count(len(sites), "selected site", "selected sites"))
 	err := cli.Present(s.cmd, map[string]any{"sites": outcomes}, table.Row{"site", "result"}, rows)
 	if failed > 0 {

@@ -24,7 +24,7 @@ func NewProgress(out io.Writer) *Progress {
 // Report is called between two parts.
 func (p *Progress) Report(format string, args ...any) {
 	if p.ShowsProgress() {
-		p.Show(format, args...)
+		p.Show(format+"\r", args...) // a message of the next part overwrites the line
 	} else if time.Since(p.last) >= progressEvery {
 		p.last = time.Now()
 		p.Say(fmt.Sprintf(format, args...))
