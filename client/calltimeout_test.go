@@ -7,8 +7,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 // slowNode takes its pause before each byte of an answer, and before its end.
@@ -31,7 +32,7 @@ func (n slowNode) Read(into []byte) (int, error) {
 }
 
 func TestEachCallHasItsOwnDeadline(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		ctx := WithCallTimeout(t.Context(), time.Minute)
 		longer, cancel := context.WithTimeout(ctx, time.Hour)
 		defer cancel()

@@ -5,13 +5,13 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestStateShowsThatKeysHaveLapsed(t *testing.T) {
@@ -31,7 +31,7 @@ func TestStateShowsThatKeysHaveLapsed(t *testing.T) {
 }
 
 func TestPartsOutlastTheRateLimitAndShowProgress(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		requests := 0
 		send := func(_ context.Context, _ string, r api.AccountsRequest) (part api.AccountsChanged, err error) {
 			time.Sleep(10 * time.Second)

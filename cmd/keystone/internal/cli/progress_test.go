@@ -3,12 +3,13 @@ package cli
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
 
 func TestProgressInALog(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		progress := NewProgress(&log)
 		for part := range 12 {
