@@ -14,3 +14,34 @@ const PreviousRelease = "0.11.0"
 
 // Has reports whether a rule is in force. Until then, nodes of the previous release must get the same outcomes.
 func (v CommandVersion) Has(rule VersionRule) bool { return uint64(v) >= uint64(rule) }
+
+// Identity providers
+
+// RefreshesShowGroups means that a provider remembers whether it has listed groups in a refresh.
+const RefreshesShowGroups VersionRule = 12
+
+// LapsingKeysAreAnnounced means that an account remembers when its holder was told that their keys will stop.
+const LapsingKeysAreAnnounced VersionRule = 12
+
+// Memberships and clients
+
+// MembershipsNeedRules means that a provider's roles and groups go with the rule that gave them, and that an outdated
+// answer of a provider gives none.
+const MembershipsNeedRules VersionRule = 12
+
+// KeysOutlastSignInChanges means that removing a client's redirect URI or grant type ends none of people's keys for it.
+const KeysOutlastSignInChanges VersionRule = 12
+
+// Outsiders
+
+// OutsidersHaveOwnAudience means that every node understands the audiences of ToOutsiderAudiences.
+const OutsidersHaveOwnAudience VersionRule = 12
+
+// AccountsFollowMemberships means that extending a visitor's membership extends the account that ends with it.
+const AccountsFollowMemberships VersionRule = 12
+
+// Pages
+
+// FormsAreRedirected means that every node can show the outcome of a form after a redirect, and notes in the browser
+// whose second step is open.
+const FormsAreRedirected VersionRule = 12

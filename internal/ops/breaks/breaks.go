@@ -28,7 +28,18 @@ type Cluster struct {
 type check func(Cluster) *Break
 
 // checks has the order of the release's page.
-var checks = []check{}
+var checks = []check{
+	// Identity providers
+	refreshTokensConfirmLess,
+	rolesWithoutRule,
+	groupsWithoutRule,
+	domainsBelongToProviders,
+
+	// Outsiders and audiences
+	openProvidersCreateOutsiders,
+	outsidersHaveOwnAudience,
+	sharedAudiencesNeedAdministrators,
+}
 
 // Find returns the breaks that concern the cluster.
 func Find(c Cluster) []Break {
