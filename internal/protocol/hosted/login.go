@@ -74,7 +74,7 @@ func (s *Site) logIn(ctx context.Context, q *Request, r signin.Request, hasReque
 		s.visit(q) // if that cookie doesn't come back, the page says that the browser refuses cookies
 		return redirect(addressOf(q.form(PathLogin), fieldExpired, "1")), nil
 	}
-	if s.isReplayed(q) {
+	if s.isReplayed(q, b) {
 		return s.askPassword(ctx, q, r, hasRequest, b, signin.Credentials{}, []pages.Fault{{Code: pages.SessionExpired}})
 	}
 	if q.askedPasskey() {

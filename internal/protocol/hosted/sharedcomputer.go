@@ -97,10 +97,15 @@ func (s *Site) refuseLocalPasskey(q *Request) {
 	}
 }
 
-// isReplayed tells whether a sign-in form is older than the last sign-in on a shared computer. It matters only during an
-// upgrade, while Back and Reload can still send a form again.
-func (s *Site) isReplayed(q *Request) bool {
-	return !s.redirectsForms() && q.Form.Get(fieldTurn) != s.cookie(q, cookieTurn)
+// isReplayed tells whether a sign-in form is older than the last sign-in on a shared computer. If a proxy's error page
+// has answered it, the next person could otherwise send it again. Another tab of the signed-in user is no replay.
+func (s *Site) isReplayed(q *Request, b *iam.Browser) bool {
+	if q.Form.Get(fieldTurn) == s.cookie(q, cookieTurn) {
+		return false
+	}
+
+	named, _, err := s.Login.FindByName(q.Form.Get("username"))
+	return err != nil || b == nil || named.ID != b.UserID
 }
 
 // noteSignedIn leaves the cookies by which the browser is recognized later. Those of a shared computer name nobody.

@@ -63,6 +63,12 @@ func checkTwoSignInTabs(v *visitor) {
 			v.t.Error("a tab gets no code")
 		}
 	}
+
+	// A form that a proxy has answered with its own error page stays in the history.
+	b := v.opens(sharedStartPage)
+	unanswered := b.CopyTab()
+	signOutInAnotherTab(b.LogIn(v.name))
+	unanswered.LogIn(v.name).Shows(signInPage)
 }
 
 func checkFinishedSecondStep(v *visitor) {
