@@ -39,6 +39,9 @@ var checks = []check{
 	openProvidersCreateOutsiders,
 	outsidersHaveOwnAudience,
 	sharedAudiencesNeedAdministrators,
+
+	// Limits
+	clientRatesAreBounded,
 }
 
 // Find returns the breaks that concern the cluster.
