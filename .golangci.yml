@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  build-tags: [hashicorpmetrics, artifacts, containers, machine]
+  build-tags: [artifacts, containers, machine]
   timeout: 90m
 
 linters:

@@ -2,8 +2,6 @@
 # Needed: Go 1.26 or later and make; for the race detector of `make check` also a C compiler.
 # The libraries and linters are fetched by Go at the versions pinned in go.mod and tools.mod.
 
-# raft reports to the maintained fork of go-metrics with this tag, and to the original without it. Both work.
-TAGS     := hashicorpmetrics
 override VERSION := $(or $(VERSION:v%=%),$(shell sed -n 's/^version: //p' deploy/helm/keystone/Chart.yaml))
 LDFLAGS  := -s -w -X main.version=$(VERSION)
 NEED     := internal/test/need/install.sh
@@ -34,12 +32,12 @@ PURE_LIBRARIES := $(addprefix crypto/internal/fips140/,bigmod edwards25519/... m
 # Exported for the tests that build the program with the race detector.
 export RACE_FLAGS := -race $(PURE_LIBRARIES:%=-gcflags=%=-race=false)
 
-GO_TEST   := go test -vet=off -tags $(TAGS)
+GO_TEST   := go test -vet=off
 SUITES    := internal/test/suites.sh
 IN_MEMORY := TMPDIR="$$(internal/test/need/tmpdir.sh)"
 # Under `make check`, gotestsum records the result and the time of each test in the folder TEST_LOGS.
 RECORD     = go tool -modfile=tools.mod gotestsum --format standard-quiet --hide-summary skipped --jsonfile "$(TEST_LOGS)/$@-$$$$.json" --
-STAGE_TEST = $(if $(TEST_LOGS),$(RECORD),go test) -vet=off -tags $(TAGS)
+STAGE_TEST = $(if $(TEST_LOGS),$(RECORD),go test) -vet=off
 RACE_TEST  = CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS)
 # The packages that wait most go first, beside the others. The other slow ones follow, so that none is left to run alone at the end.
 SUITE     := ./cmd/keystone ./internal/test/procedures ./internal/test/testcluster/... ./internal/test/crash ./cluster ./importer/... \
@@ -52,16 +50,16 @@ SEQUENTIAL := ./fsm ./internal/test/accessmodel ./internal/test/archtest ./inter
 TABLE_TESTS := '^Test(EveryWayIn|EveryWayInFollowsTheDirectory|DirectoryEndsEveryWayIn|TakingAccessAway|PowerOverOthers|Script)$$'
 # These tests compare Keystone's own work with a password hash. The race detector would slow only one side: see PURE_LIBRARIES.
 COST_TESTS := '^Test(AnonymousRequestsAreCheap|TimesDoNotTellOfFactors)$$'
-CONCURRENT  = $(filter-out $(shell go list -e $(SEQUENTIAL)),$(shell go list -e -tags $(TAGS) $(SUITE)))
+CONCURRENT  = $(filter-out $(shell go list -e $(SEQUENTIAL)),$(shell go list -e $(SUITE)))
 # These run whole clusters in one process. Under the race detector each package needs a processor, or its nodes lose their leases.
-IN_ONE_PROCESS = $(shell go list -e -tags $(TAGS) ./internal/test/testcluster/...)
+IN_ONE_PROCESS = $(shell go list -e ./internal/test/testcluster/...)
 # `make test` leaves these folders of internal/test out. In all other packages, need.FullRun skips the slow tests.
 SLOW_SUITES := accessmodel backups compat corruption crash history hosts ldap procedures proxies simulation sites tokens \
 	$(addprefix testcluster/,admission browsers operation services)
 # These packages have only slow tests or benchmarks, so `make test` would link them in vain.
 ONLY_SLOW   := $(SLOW_SUITES:%=internal/test/%) $(addprefix bench/,callers compact failover ldap radius shift tokens) \
 	cmd/keystone/internal/sshcmd internal/manage/apply internal/node/compaction
-QUICK        = $(filter-out $(addprefix %/,$(ONLY_SLOW)),$(shell go list -e -tags $(TAGS) ./fsm ./httpapi ./...))
+QUICK        = $(filter-out $(addprefix %/,$(ONLY_SLOW)),$(shell go list -e ./fsm ./httpapi ./...))
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
 SLOW         = $(filter-out $(shell go list $(ON_DISK)),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(ONLY_SLOW:%=./%)))
 RACE_WHOLE  := ./cluster ./internal/test/history ./internal/node/compaction
@@ -78,7 +76,7 @@ run: build ## Build, then start three nodes on this machine; options go into ARG
 	@exec ./bin/keystone dev $(ARGS)
 
 build: need-go ## Build the static binary bin/keystone
-	go build -tags $(TAGS) -ldflags '$(LDFLAGS)' -o bin/keystone ./cmd/keystone
+	go build -ldflags '$(LDFLAGS)' -o bin/keystone ./cmd/keystone
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
 test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
@@ -178,7 +176,7 @@ check-artifacts: image ## Run three nodes each from tarball, packages, Compose f
 	@$(NEED) certutil chromedriver dpkg-deb helm ip keepalived rpm
 	go build -C deploy/tools -o ../../bin/ github.com/goreleaser/nfpm/v2/cmd/nfpm
 	NFPM=bin/nfpm deploy/package.sh $(VERSION) bin/dist
-	$(STAGE_TEST) -tags $(TAGS),artifacts -count=1 -timeout 40m ./internal/test/artifacts -dist '$(CURDIR)/bin/dist' -release $(VERSION)
+	$(STAGE_TEST) -tags artifacts -count=1 -timeout 40m ./internal/test/artifacts -dist '$(CURDIR)/bin/dist' -release $(VERSION)
 
 check-sdks: build need-node ## Lint, build and test the SDKs, and run the guides for checking tokens; needs Swift 6, or root on Debian
 	@$(NEED) git jar jq mvn openssl python3 venv
@@ -209,7 +207,7 @@ fuzz: need-go ## Run every fuzz target for FUZZTIME (30s)
 	  | sed -E 's|^(.*)/[^/]*:[0-9]+:func (.*)$$|\1 \2|' \
 	  | while read -r folder target; do \
 	      echo "fuzzing $$target in $$folder for $(FUZZTIME)"; \
-	      go test -tags $(TAGS) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$$folder"; \
+	      go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$$folder"; \
 	    done
 
 torture: need-go need-cc need-postgres ## Run the long versions of the tests, then every fuzz target for five minutes (hours)
@@ -219,14 +217,14 @@ torture: need-go need-cc need-postgres ## Run the long versions of the tests, th
 openapi-lint: need-go ## Lint the OpenAPI document with Redocly and Spectral, which npx fetches at pinned versions
 	@command -v npx >/dev/null || { echo "npx is missing: install Node.js 20.19 or later from https://nodejs.org." >&2; exit 1; }
 	@mkdir -p bin
-	go run -tags $(TAGS) ./cmd/keystone openapi > bin/openapi.json
+	go run ./cmd/keystone openapi > bin/openapi.json
 	npx --yes @redocly/cli@2.77.0 lint --config redocly.yaml bin/openapi.json
 	npx --yes -p @stoplight/spectral-cli@6.16.3 spectral lint --fail-severity=hint -r .spectral.yaml bin/openapi.json
 
 check-machine: bundle ## Install, upgrade and reboot the package in a Debian guest under qemu; needs root on Debian for amd64
 	@$(NEED) mke2fs mmdebstrap qemu-system-x86_64 xzcat
 	internal/test/machine/guest.sh bin/guest
-	go test -vet=off -tags $(TAGS),machine -count=1 -timeout 90m -v ./internal/test/machine -image '$(CURDIR)/bin/guest' \
+	go test -vet=off -tags machine -count=1 -timeout 90m -v ./internal/test/machine -image '$(CURDIR)/bin/guest' \
 	  -bundle '$(CURDIR)/bin/dist/keystone-$(VERSION)-bundle.tar.gz' -baseline $(BASELINE)
 
 ##@ Before a release
@@ -250,7 +248,7 @@ test-long: need-tools ## Run the tests that take too long for make check
 	  ./internal/test/compat ./internal/test/procedures ./internal/test/sites
 
 check-darwin: need-go ## Type-check the code and its tests for macOS
-	GOOS=darwin GOARCH=arm64 go vet -tags $(TAGS) -buildtag ./...
+	GOOS=darwin GOARCH=arm64 go vet -buildtag ./...
 
 check-routines: need-go need-postgres need-slapd ## Run the last release's scripts and story with today's program
 	$(IN_MEMORY) internal/test/release/routines.sh --accepted $(ARGS)
@@ -261,12 +259,12 @@ test-race-all: need-cc need-postgres need-slapd ## Run nearly all Go tests with 
 
 check-containers: need-engine image ## Follow the Compose page on CHECK_DOCKER_HOST, and the Kubernetes page on CHECK_KUBE_CONTEXT
 	@$(NEED) promtool
-	REQUIRE_TOOLS=1 go test -vet=off -tags $(TAGS),containers -count=1 -run Prometheus ./deploy
-	go test -vet=off -tags $(TAGS),containers -count=1 -timeout 60m -v ./internal/test/containers \
+	REQUIRE_TOOLS=1 go test -vet=off -tags containers -count=1 -run Prometheus ./deploy
+	go test -vet=off -tags containers -count=1 -timeout 60m -v ./internal/test/containers \
 	  -dist '$(CURDIR)/bin/dist' -release $(VERSION) $(ARGS)
 
 vulnerabilities: need-go ## Look for known vulnerabilities in the code that the program calls; needs the internet
-	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -tags $(TAGS) ./cmd/keystone
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/keystone
 
 ##@ Packages
 .PHONY: package image sdks docs-site bundle release
@@ -293,7 +291,7 @@ bundle: build sdks ## Make one signed tarball in bin/dist with everything that a
 	@$(NEED) dpkg-deb ssh-keygen
 	@set -e; for arch in amd64 arm64; do \
 	  echo "building for linux/$$arch"; \
-	  GOOS=linux GOARCH=$$arch go build -tags $(TAGS) -ldflags '$(LDFLAGS)' -o bin/linux-$$arch/keystone ./cmd/keystone; \
+	  GOOS=linux GOARCH=$$arch go build -ldflags '$(LDFLAGS)' -o bin/linux-$$arch/keystone ./cmd/keystone; \
 	done
 	go build -C deploy/tools -o ../../bin/cyclonedx-gomod github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
 	deploy/bundle.sh $(VERSION) bin/dist
@@ -304,7 +302,7 @@ release: build ## Make all files of a release in bin/release, signed
 	@$(NEED) dpkg-deb ssh-keygen buildah
 	@set -e; for system in linux darwin windows; do for arch in amd64 arm64; do \
 	  echo "building for $$system/$$arch"; \
-	  GOOS=$$system GOARCH=$$arch go build -tags $(TAGS) -ldflags '$(LDFLAGS)' -o bin/$$system-$$arch/keystone ./cmd/keystone; \
+	  GOOS=$$system GOARCH=$$arch go build -ldflags '$(LDFLAGS)' -o bin/$$system-$$arch/keystone ./cmd/keystone; \
 	done; done
 	go build -C deploy/tools -o ../../bin/ github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod github.com/goreleaser/nfpm/v2/cmd/nfpm ./zip
 	deploy/release.sh $(VERSION) bin/release
@@ -363,13 +361,13 @@ bench-release: build ## Compare this build with release BASELINE, which is built
 	rm -rf bin/last-release && mkdir -p bin/last-release
 	git archive --output bin/last-release.tar $$(awk '$$1 == "$(BASELINE)" { print $$2 }' internal/test/release/releases.txt)
 	tar -xf bin/last-release.tar -C bin/last-release
-	go build -C bin/last-release -tags $(TAGS) -ldflags '-s -w -X main.version=$(BASELINE)' -o ../keystone-release ./cmd/keystone
+	go build -C bin/last-release -ldflags '-s -w -X main.version=$(BASELINE)' -o ../keystone-release ./cmd/keystone
 	rm -rf bin/last-release bin/last-release.tar
 	$(BENCH_LIMITS) --against bin/keystone-release --report bin/bench/release $(RELEASE_ARGS)
 
 bench-import: need-go need-postgres ## Measure how imports scale, and the import of a CSV file and of MIGRATION_USERS people against release 0.3.0 and COPY
-	go test -tags $(TAGS) -count=1 -run '^$$' -timeout 30m -bench '^BenchmarkImport(File|Scaling)$$' -benchtime 1x ./internal/test/crash
-	MIGRATION_USERS=$(MIGRATION_USERS) go test -tags $(TAGS) -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
+	go test -count=1 -run '^$$' -timeout 30m -bench '^BenchmarkImport(File|Scaling)$$' -benchtime 1x ./internal/test/crash
+	MIGRATION_USERS=$(MIGRATION_USERS) go test -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
 
 bench-table: need-go ## Publish the main results of bench-tokens and bench-ldap in docs/performance.md and the README
 	$(GO_TEST) -count=1 -run TestPageOfPerformance ./bench/limits -update -reports '$(CURDIR)/bin/bench'

@@ -9,7 +9,7 @@ echo "Keystone contains the following software."
 heading Go
 cat "$(go list -m -f '{{.Dir}}' golang.org/x/sys)/LICENSE" # the same text; some distributions remove it from GOROOT
 
-modules=$(GOOS=${GOOS:-linux} go list -tags hashicorpmetrics -deps \
+modules=$(GOOS=${GOOS:-linux} go list -deps \
 	-f '{{with .Module}}{{if not .Main}}{{.Path}}@{{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/keystone)
 echo "$modules" | sort -u | while read -r module folder; do
 	found=

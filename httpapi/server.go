@@ -34,7 +34,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/state/events"
 )
 
-//go:generate go test -tags hashicorpmetrics -run ^TestAPIDoc$ . -update
+//go:generate go test -run ^TestAPIDoc$ . -update
 
 // Config holds the API's dependencies and settings. Fields are required unless noted.
 type Config struct {

@@ -13,10 +13,7 @@ import (
 	"testing"
 )
 
-const (
-	root = "../../.."
-	tags = "hashicorpmetrics"
-)
+const root = "../../.."
 
 // goPackage is what `go list -json` says of a package.
 type goPackage struct {
@@ -30,7 +27,7 @@ type goPackage struct {
 // goList runs go list in the root of the module.
 func goList(t *testing.T, args ...string) []goPackage {
 	t.Helper()
-	cmd := exec.Command("go", append([]string{"list", "-tags", tags}, args...)...)
+	cmd := exec.Command("go", append([]string{"list"}, args...)...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // as in the build, whose compiled packages are there already
 	var complaint strings.Builder

@@ -148,6 +148,7 @@ func RaceFlags() []string {
 	return strings.Fields(cmp.Or(os.Getenv("RACE_FLAGS"), "-race"))
 }
 
+// sharedFlags has the tag with which releases before 0.12.0 were built.
 var sharedFlags = []string{"-trimpath", "-buildvcs=false", "-tags=hashicorpmetrics"}
 
 // Go runs a go command in a source folder, and returns its output.
