@@ -58,6 +58,6 @@ type AccessPreviewRequest struct {
 	SitesOnly bool `json:"sites_only,omitzero"`
 	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`
-	// Whether to preview adding a provider. The field `change` then has the body of the POST request.
+	// Whether to preview adding a provider or an organization. The field `change` then has the body of the POST request.
 	Create bool `json:"create,omitzero"`
 }

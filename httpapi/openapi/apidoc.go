@@ -60,7 +60,7 @@ var apiDoc = map[string]string{
 	"AccessPreviewRequest":                               "Previews who would lose access through a change. The change is not made.",
 	"AccessPreviewRequest.action":                        "The action to preview for a user: `end_sessions`, `lock`, `lock_down`, `block`, `set_password` or `remove_factors`. Send either this field or the field `change`.",
 	"AccessPreviewRequest.change":                        "The body of the PATCH request to preview. For a user, the body can have the fields is_active, is_superuser, is_outsider, organization, roles, groups, expires_at, add_roles and remove_roles.",
-	"AccessPreviewRequest.create":                        "Whether to preview adding a provider. The field `change` then has the body of the POST request.",
+	"AccessPreviewRequest.create":                        "Whether to preview adding a provider or an organization. The field `change` then has the body of the POST request.",
 	"AccessPreviewRequest.delete":                        "Whether to preview deleting the resource instead of changing it.",
 	"AccessPreviewRequest.kind":                          "The kind of resource: \"client\", \"group\", \"members\", \"organization\", \"provider\", \"role\", \"scope\", \"settings\", \"site\", \"site_profile\" or \"user\". To preview changes to a group's members, use \"members\" and set the field `name` to the group's name. Then put the lists `add` and `remove` into the field `change`.",
 	"AccessPreviewRequest.name":                          "The ID or name of the resource, as in its API path. Not needed if `kind` is \"settings\".",

@@ -151,8 +151,9 @@ func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {
 		return iam.Invalid("action", "is allowed only when the field \"kind\" is \"user\"")
 	case r.Action != "" && (r.Delete || r.Change != nil):
 		return iam.Invalid("action", "can't be combined with the field \"change\" or \"delete\"")
-	case r.Create && (r.Kind != "provider" || r.Delete):
-		return iam.Invalid("create", `is allowed only when the field "kind" is "provider", and not with "delete"`)
+	case r.Create && (creators(s)[r.Kind] == nil || r.Delete):
+		return iam.Invalid("create",
+			`is allowed only when the field "kind" is "provider" or "organization", and not with "delete"`)
 	case r.Delete && r.Change != nil:
 		return iam.Invalid("change", "must be left out when the field \"delete\" is true")
 	case r.Action == "" && !r.Delete && r.Change == nil:
@@ -208,17 +209,30 @@ func makeChange(ctx context.Context, fork *resource.Service, caller Caller, name
 		return err
 	}
 	if r.Create {
-		return createProvider(ctx, fork, edit, change)
+		return creators(fork)[r.Kind](ctx, edit, change)
 	}
 	return kind.update(ctx, edit, name, change)
 }
 
-func createProvider(ctx context.Context, fork *resource.Service, e resource.Edit, body []byte) error {
-	var spec api.ProviderRequest
-	if json.Unmarshal(body, &spec, json.RejectUnknownMembers(true)) != nil {
-		return iam.Invalid("change", "must hold the JSON body of the POST request that you want to preview")
-	}
+// creator creates a resource from the body of its POST request.
+type creator func(ctx context.Context, e resource.Edit, body []byte) error
 
-	_, err := fork.Providers().Create(ctx, e, spec)
-	return err
+// creators has the kinds whose creation can affect existing accounts.
+func creators(s *resource.Service) map[string]creator {
+	return map[string]creator{
+		"organization": createFromJSON(s.Organizations()),
+		"provider":     createFromJSON(s.Providers()),
+	}
+}
+
+func createFromJSON[R state.Row, S any](kind resource.Kind[R, S]) creator {
+	return func(ctx context.Context, e resource.Edit, body []byte) error {
+		var spec S
+		if json.Unmarshal(body, &spec, json.RejectUnknownMembers(true)) != nil {
+			return iam.Invalid("change", "must hold the JSON body of the POST request that you want to preview")
+		}
+
+		_, err := kind.Create(ctx, e, spec)
+		return err
+	}
 }

@@ -247,6 +247,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 
 		u.SetupLinkExpiresAt = &link.ExpiresAt
 		fmt.Fprintf(cmd.ErrOrStderr(), "invitation: %s\nIt is shown only once.\n", link.URL)
+		printResetWarning(cmd, link.Warning)
 		announcePassOnLink(cmd, u.Username)
 	}
 

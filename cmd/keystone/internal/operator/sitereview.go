@@ -79,10 +79,16 @@ var reviewedPath = regexp.MustCompile(`^/api/v1/admin/(settings|(?:client|group|
 // userFieldsAtSites are those of a user's fields that decide which sites get the user.
 var userFieldsAtSites = []string{"is_superuser", "is_outsider", "organization", "roles", "groups"}
 
+// reviewedCreations has the kind of resource for each path at which a new resource can affect existing accounts.
+var reviewedCreations = map[string]string{
+	"/api/v1/admin/organizations": "organization",
+	"/api/v1/admin/providers":     "provider",
+}
+
 // previewOfRequest returns the preview that corresponds to a request, if there is one.
 func previewOfRequest(method, path string, body []byte) (r api.AccessPreviewRequest, known bool, err error) {
-	if method == http.MethodPost && path == "/api/v1/admin/providers" {
-		r = api.AccessPreviewRequest{Kind: "provider", Create: true}
+	if kind, creates := reviewedCreations[path]; creates && method == http.MethodPost {
+		r = api.AccessPreviewRequest{Kind: kind, Create: true}
 		err = json.Unmarshal(body, &r.Change)
 		return r, true, err
 	}

@@ -20,7 +20,7 @@ const warningTimeout = 10 * time.Second
 // gives it domains, or gives it to an organization. It drops the rest of the preview, so that scripts get no question.
 func previewOrganizationWarnings(ctx context.Context, c *client.Client, method, path string, body []byte) []string {
 	sets := func(field string) bool { return bytes.Contains(body, []byte(field)) }
-	givesProvider := strings.HasPrefix(path, "/api/v1/admin/organizations/") && sets(`"provider":"`)
+	givesProvider := strings.HasPrefix(path, "/api/v1/admin/organizations") && sets(`"provider":"`)
 	if !sets(`"organizations":["`) && !sets(`"domains":["`) && !givesProvider {
 		return nil
 	}
