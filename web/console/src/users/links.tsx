@@ -38,7 +38,7 @@ const linkFields = (users: User[]) => (
 export const linkAction = (user: User): Action => ({
 	label: "Create a link to choose a password",
 	icon: Link2,
-	question: `Anybody who opens the link can set a password${user.has_second_factor ? "" : " or a passkey"} for ${nameOf(user)}. The link works once.`,
+	question: `Anybody who opens the link can set a password${user.has_second_factor ? "" : " or a passkey"} for ${nameOf(user)}. The link works once.${isNewcomer(user) ? " If an identity provider will take the account, the link leads there instead." : ""}`,
 	fields: linkFields([user]),
 	run: async (entered) => <LinkWhileValid link={await issueLink(user, entered)} />,
 });
@@ -94,7 +94,7 @@ export const inviteAction = (users: User[]): Action => ({
 // LinkTable has a line for each person, to be pasted into a spreadsheet.
 export function LinkTable({ links }: { links: { username: string; url?: string; code?: string }[] }) {
 	const asText = (name: string) => name.replace(/^[=+@-]/, "'$&"); // a spreadsheet would run it
-	return <Snippet label={`${counted(links.length, "link")} for choosing a password, to copy and pass on (shown only now)`} text={links.map(({ username, url, code }) => [asText(username), url, code].filter(Boolean).join("\t")).join("\n")} />;
+	return <Snippet label={`${counted(links.length, "link")} to copy and pass on (shown only now)`} text={links.map(({ username, url, code }) => [asText(username), url, code].filter(Boolean).join("\t")).join("\n")} />;
 }
 
 const titleOf = (link: Issued) => (link.purpose === "invitation" ? "Set up your account" : "Choose a new password");

@@ -118,7 +118,7 @@ function NewUserFields() {
 			<Field label="Username" name="username" required hint="No spaces. The person signs in with this name." value={username ?? email.split("@")[0]} onChange={(event) => setUsername(event.target.value)} />
 			{administers && (
 				<FieldGroup legend="How the person first signs in" name="entry">
-					<Check type="radio" name="entry" value="link" label="With an invitation" hint="You get a link that lets the person choose a password or a passkey." checked={invited} onChange={() => invite(true)} />
+					<Check type="radio" name="entry" value="link" label="With an invitation" hint="You get a link that lets the person choose a password or a passkey. If an identity provider will take the account, the link leads there instead." checked={invited} onChange={() => invite(true)} />
 					<Check type="radio" name="entry" value="password" label="With a password that you give them" checked={!invited} onChange={() => invite(false)} />
 				</FieldGroup>
 			)}

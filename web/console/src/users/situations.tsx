@@ -42,7 +42,7 @@ function helpSignIn(user: User, onlyPasskeys: boolean): Menu {
 		icon: LifeBuoy,
 		choices: [
 			isLocked(user) && allows(user, "unlock_user") && { situation: "Is locked out", about: "Unlock the account now.", action: unlockAction(user) },
-			ownPassword && may("create_setup_link") && { situation: isNewcomer(user) ? "Needs an invitation" : "Forgot the password", about: "Create a link with which they choose a password.", action: linkAction(user) },
+			ownPassword && may("create_setup_link") && { situation: isNewcomer(user) ? "Needs an invitation" : "Forgot the password", about: isNewcomer(user) ? "Create a link with which they sign in for the first time." : "Create a link with which they choose a password.", action: linkAction(user) },
 			isOwned && allows(user, "enable_user") && { situation: "Can't reach their identity provider", about: "Confirm the person in its place.", action: confirmAction(user) },
 			isOwned && allows(user, "change_owner") && { situation: "Has a new account at their identity provider", about: "Let the provider link this account once more.", action: renewLinkAction(user), rare: true },
 			may("end_sessions") && lostDevice(user),
