@@ -93,6 +93,7 @@ server {
     large_client_header_buffers 4 64k;
     proxy_buffer_size 16k;
     proxy_buffers 8 16k;
+    proxy_busy_buffers_size 32k;
     proxy_headers_hash_bucket_size 256;
     proxy_headers_hash_max_size 2048;
     # Keystone and the websites limit uploads themselves.
@@ -249,9 +250,13 @@ func (w *writer) nginxOriginalRequest(s *site) {
 	const otherHeadersKiB = 8
 	longHeaders := 2 + len(s.Headers) - len(identityHeaders)
 	w.set("buffer", strconv.Itoa(longHeaders*(claims.MaxHeaderKiB+1)+otherHeadersKiB)+"k")
+
+	// nginx refuses to start if it inherits the last two sizes from the http block, and they don't fit the buffers.
 	w.write(`
         proxy_buffer_size {{buffer}};
-        proxy_buffers 4 {{buffer}};`)
+        proxy_buffers 4 {{buffer}};
+        proxy_busy_buffers_size {{buffer}};
+        proxy_temp_file_write_size {{buffer}};`)
 }
 
 func (w *writer) nginxWithoutBody() {

@@ -148,6 +148,25 @@ func countConnections(t *testing.T, node string) (address string, opened *atomic
 	return listener.Addr().String(), opened
 }
 
+// TestNginxWithInheritedBufferSizes puts common tuning lines into the http block.
+func TestNginxWithInheritedBufferSizes(t *testing.T) {
+	for _, tuning := range []string{
+		"proxy_busy_buffers_size 64k;",
+		"proxy_temp_file_write_size 64k;",
+		"proxy_buffer_size 128k; proxy_buffers 4 256k; proxy_busy_buffers_size 256k;",
+	} {
+		t.Run(tuning, func(t *testing.T) {
+			s := newStage(t, "nginx", func(*stage, *node.Config) {})
+			patchApp(t, s.admin(), `{"claims":{"groups":{"from":"groups"},"teams":{"from":"groups"}}}`)
+			s.startProxy(tuning + "\n" + s.generate(api.ProxyOptions{Clients: []string{"app"}}))
+
+			if a := s.visitor(t, visitorIP).signIn(s.app, "alice").get(s.app); a.told == nil {
+				t.Errorf("the website was not reached: %v", a)
+			}
+		})
+	}
+}
+
 // TestLongHeaders gives a user 90 long group names, and then more than any header holds.
 func TestLongHeaders(t *testing.T) {
 	forEachProxy(t, func(t *testing.T, proxy string) {
