@@ -41,30 +41,40 @@ func atStep(step smtpStep, err error) error {
 var (
 	// enhancedStatus matches the status code of RFC 3463.
 	enhancedStatus = regexp.MustCompile(`^[45]\.\d{1,3}\.\d{1,3}\b`)
-	// wordsAboutClient are all that servers without those codes give to go by.
+	// wordsAboutClient outweigh those of a finalReason, as in "Sender address rejected: User unknown".
 	wordsAboutClient = regexp.MustCompile(`(?i)\b(relay|auth|sender)`)
 )
 
-// statusesAboutClient refuse the sender's address, the sender's quota or the session.
-var statusesAboutClient = []string{"5.1.0", "5.1.7", "5.1.8", "5.2.252", "5.3.5", "5.4.5", "5.5.1"}
+// finalReason is how servers say that they will never accept this one email.
+type finalReason struct {
+	statuses []string
+	words    *regexp.Regexp // for servers with no status codes, or vague ones
+}
+
+var finalReasons = map[smtpStep]finalReason{
+	stepRecipient: {
+		[]string{"5.1.1", "5.1.2", "5.1.3", "5.1.4", "5.1.6", "5.1.10", "5.2.1", "5.2.2", "5.6.7"},
+		regexp.MustCompile(`(?i)\b(no such|mailbox|user unknown|not exist|unroute?able|malformed|syntax|` +
+			`(unknown|invalid|bad) (user|recipient|address))`),
+	},
+	stepContent: {
+		[]string{"5.1.1", "5.2.3", "5.3.4", "5.6.0", "5.6.1", "5.6.3", "5.6.7"},
+		regexp.MustCompile(`(?i)\b(spam|virus|too (large|big))\b`),
+	},
+}
 
 func (r stepRefusal) status() string { return enhancedStatus.FindString(r.reply.Msg) }
 
-// isFinal can't go by the step alone, because many servers put off refusing a client until it names a recipient.
+// isFinal needs a known reason. The step alone says little, because many servers put off refusing a client until it
+// names a recipient, and refusing a sender until they have read the email.
 func (r stepRefusal) isFinal() bool {
-	const malformedAddress = 501
-	if r.reply.Code < 550 && r.reply.Code != malformedAddress {
+	if r.reply.Code < 500 {
 		return false
 	}
 
-	switch status := r.status(); {
-	case status == "":
-		return !wordsAboutClient.MatchString(r.reply.Msg)
-	case strings.HasPrefix(status, "5.7."): // a policy: against relaying, against the sender, or against spam
-		return r.step == stepContent && (status == "5.7.0" || status == "5.7.1")
-	default:
-		return !slices.Contains(statusesAboutClient, status)
-	}
+	reason := finalReasons[r.step]
+	saysSo := reason.words.MatchString(r.reply.Msg) && !wordsAboutClient.MatchString(r.reply.Msg)
+	return saysSo || slices.Contains(reason.statuses, r.status())
 }
 
 // refusesSession tells whether the server has refused Keystone for good, before it knew of any email.

@@ -34,7 +34,7 @@ func moodyMailServer(t *testing.T, code *atomic.Int32) mail.SMTP {
 		for line, err := c.ReadLine(); err == nil; line, err = c.ReadLine() {
 			switch {
 			case strings.HasPrefix(line, "RCPT"):
-				c.PrintfLine("%d so it is", code.Load())
+				c.PrintfLine("%d so it is with this mailbox", code.Load())
 			case line == "DATA":
 				c.PrintfLine("354 go on")
 				c.ReadDotBytes()
