@@ -80,6 +80,7 @@ func (b *importing) takeMemberships(u *iam.User, old iam.User, row ImportedUser,
 		}
 
 		*u = u.WithTerms(t)
+		b.withholdWithoutRule(u, t)
 	}
 
 	for _, was := range rec.Memberships {
@@ -94,6 +95,28 @@ func (b *importing) takeMemberships(u *iam.User, old iam.User, row ImportedUser,
 
 	rec.Memberships = terms
 	settleMembershipsWith(b.tx, b.m, old, u, iam.SourceImport, b.defaultRoles)
+}
+
+// withholdWithoutRule leaves out a membership from a provider that has no rule for it here, because nothing would ever
+// take it away.
+func (b *importing) withholdWithoutRule(u *iam.User, t iam.MembershipTerms) {
+	p, exists := b.tx.Provider(t.Provider)
+	if !exists || !b.m.Version.Has(iam.MembershipsNeedRules) || access.HasRuleFor(&b.tx.Reader, p, t.ID) {
+		return
+	}
+
+	name, flag := "role "+roleName(b.tx)(t.ID), "--add-group-role ROLE=GROUP_DN"
+	if g, isGroup := b.tx.Group(t.ID); isGroup {
+		if g.Provider != p.ID { // administrators or another provider have taken the group over with its members
+			return
+		}
+		name, flag = "group "+g.Name, "--sync-groups"
+	}
+
+	*u = u.WithoutMemberships(func(id iam.ID) bool { return id == t.ID })
+	b.note("memberships", "the "+name+" was not imported, because it came from the provider "+p.Name+
+		", which has no rule for it in Keystone. To let the provider give it, run: keystone provider update "+
+		p.Name+" "+flag)
 }
 
 // followChangedTerms updates a membership that the source still lists. It gives the membership again if it has ended here before

@@ -237,3 +237,34 @@ func TestAnswerGivesNoGroupWithoutARule(t *testing.T) {
 		}
 	}
 }
+
+func TestImportGivesNoMembershipWithoutARule(t *testing.T) {
+	for _, hasRules := range []bool{true, false} {
+		m := peopled(t)
+		m.mapRoles()
+		if hasRules {
+			m.mapRoles(roleService)
+			m.syncGroups(true)
+		}
+		m.do(&PutGroup{Group: iam.Group{ID: finance, Name: "Finance", Provider: acme, ExternalID: "finance"}})
+		m.do(&PutGroup{Group: iam.Group{ID: theClub, Name: "Club"}}) // administrators have taken it over
+
+		cem := theirs(3, "cem", "hash", "service", "user")
+		cem.Groups = []string{"Club", "Finance"}
+		cem.Memberships = []ImportedMembership{
+			{Role: "service", Source: iam.SourceProvider, Provider: "acme"},
+			{Group: "Club", Source: iam.SourceProvider, Provider: "acme"},
+			{Group: "Finance", Source: iam.SourceProvider, Provider: "acme"},
+		}
+
+		source := importInto(m)
+		for range 2 {
+			source.bring(people(cem))
+			u := m.userOf(cem.User.ID)
+			followsRules := u.Has(roleService) == hasRules && u.IsMember(finance) == hasRules
+			if !followsRules || !u.Has(roleUser) || !u.IsMember(theClub) {
+				t.Errorf("with rules: %t. The user has the roles %v and the groups %v", hasRules, u.Roles, u.Groups)
+			}
+		}
+	}
+}
