@@ -9,7 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// committedMembership is the last membership that the state machine has applied. Raft 1.7.3 reveals only the latest one, which an
+// committedMembership is the last membership that the state machine has applied. Raft 1.8.0 reveals only the latest one, which an
 // election may still undo, and always gives its index as 0.
 type committedMembership struct {
 	index   uint64

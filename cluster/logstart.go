@@ -11,7 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Raft 1.7.3 lacks two rules for the place where a follower's state ends and its log begins (Ongaro, "In Search of an
+// Raft 1.8.0 lacks two rules for the place where a follower's state ends and its log begins (Ongaro, "In Search of an
 // Understandable Consensus Algorithm", §7). Without them, a leader may send the same snapshot or entries forever.
 
 // trimmingFSM discards the log up to a received snapshot, unless the log has the snapshot's last entry. Such a log may have

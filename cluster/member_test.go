@@ -93,7 +93,7 @@ func TestCommitNotices(t *testing.T) {
 // still takes an AppendEntries without entries as commitNotifier expects it (raft.go, appendEntries), and run the tests of
 // internal/test/history for an hour.
 func TestVersionOfRaft(t *testing.T) {
-	const read = "github.com/hashicorp/raft v1.7.3"
+	const read = "github.com/hashicorp/raft v1.8.0"
 	module, err := os.ReadFile("../go.mod")
 	if err != nil {
 		t.Fatal(err)

@@ -143,7 +143,7 @@ func (n *Node) searchMissingMembers(ctx context.Context) {
 const settlePause = 100 * time.Millisecond
 
 // changeAddress runs on the leader, and changes a member's address in the configuration without changing its vote.
-// After a follower has acknowledged entries, raft 1.7.3 reads the follower's name without its lock
+// After a follower has acknowledged entries, raft 1.8.0 reads the follower's name without its lock
 // (updateLastAppended), which races with this change. So the member gets no entries in the meantime, only heartbeats.
 func (m *members) changeAddress(ctx context.Context, closed <-chan struct{}, nodeID, address string) error {
 	// raft accepts a change only after the leader's first entry and the previous change are committed. That may need this member.

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// raftInbox leaves every change of the term to raft's main loop. Raft 1.7.3 handles heartbeats beside that loop, and both
+// raftInbox leaves every change of the term to raft's main loop. Raft 1.8.0 handles heartbeats beside that loop, and both
 // compare the term before they wait for the disk. So a heartbeat could overwrite the later term of a vote. The node would then
 // confirm entries of the old leader that the new leader doesn't have. On a slow disk, the window for that is seconds long.
 type raftInbox struct {

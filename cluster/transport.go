@@ -136,7 +136,7 @@ func (t raftTransport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, args 
 	}
 }
 
-// newRaftTransport creates the transport with pipelining turned off. In raft 1.7.3, a pipeline's reader gives up after
+// newRaftTransport creates the transport with pipelining turned off. In raft 1.8.0, a pipeline's reader gives up after
 // a refusal or a newer term, and the pipeline can then block forever on delivering a response. The follower gets
 // heartbeats but no entries until the leader restarts, and Shutdown never returns (raft #612).
 func newRaftTransport(n *Node, logger hclog.Logger) raftTransport {
