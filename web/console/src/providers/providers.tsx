@@ -106,6 +106,11 @@ function recheckUnlessDefault(kind: Provider["kind"], entered: Entered) {
 	return kind === "oidc" || chosen === rechecksByDefault(kind) ? undefined : chosen;
 }
 
+function recheckHint(kind: Provider["kind"], isNew: boolean) {
+	const hint = "Keystone keeps a refresh token for each person, and suspends people whose token the provider refuses. The provider must offer offline access, and be limited to your organization.";
+	return isNew && kind === "oidc" ? `${hint} If its discovery document doesn't list the scope offline_access, Keystone turns this option off. You can turn it on after adding the provider.` : hint;
+}
+
 const issuers: Partial<Record<Provider["kind"], string>> = {
 	oidc: "https://login.acme.example",
 	microsoft: "https://login.microsoftonline.com/YOUR-TENANT-ID/v2.0",
@@ -160,7 +165,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 			<Check label="Accept the provider's second factor instead of Keystone's" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
 			<Check label="Treat the provider's email addresses as confirmed" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its people’s email addresses but doesn’t mark the addresses as confirmed." />
 			{kind !== "apple" && kind !== "github" && (
-				<Check label="Ask the provider every hour who has left" name="recheck" defaultChecked={provider ? Boolean(provider.recheck) : kind === "oidc" || rechecksByDefault(kind)} hint="Keystone keeps a refresh token for each person, and suspends people whose token the provider refuses. The provider must offer offline access, and be limited to your organization." />
+				<Check label="Ask the provider every hour who has left" name="recheck" defaultChecked={provider ? Boolean(provider.recheck) : kind === "oidc" || rechecksByDefault(kind)} hint={recheckHint(kind, !provider)} />
 			)}
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 			<Limits provider={provider} />
