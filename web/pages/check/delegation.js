@@ -106,7 +106,14 @@ const steps = {
 		await save(page);
 		await confirm(page, "Create an invitation", (question) => question.getByLabel("Note").fill("Open day"));
 		await page.getByText("Open day, by root").waitFor();
+		expect("invitations for employees", await page.getByText("New accounts are not outsiders.").count(), 0);
 		await look(page, "managers of a group");
+		await confirm(page, "Withdraw");
+		await page.getByText("There are no active invitations").waitFor();
+
+		await page.reload();
+		await confirm(page, "Create an invitation", (question) => question.getByLabel("Invite employees").check());
+		await page.getByText("New accounts are not outsiders.").first().waitFor();
 		await confirm(page, "Withdraw");
 		await page.getByText("There are no active invitations").waitFor();
 		await page.context().close();
