@@ -65,10 +65,14 @@ func checkTwoSignInTabs(v *visitor) {
 	}
 
 	// A form that a proxy has answered with its own error page stays in the history.
-	b := v.opens(sharedStartPage)
+	b := v.loginPage()
+	second := b.CopyTab()
 	unanswered := b.CopyTab()
-	signOutInAnotherTab(b.LogIn(v.name))
-	unanswered.LogIn(v.name).Shows(signInPage)
+	tickAndLogIn(b, v.name).Shows(`id="switch-person"`)
+	tickAndLogIn(second, v.name).Shows(`id="switch-person"`)
+
+	switchPerson(b)
+	tickAndLogIn(unanswered, v.name).Shows(signInPage)
 }
 
 func checkFinishedSecondStep(v *visitor) {
