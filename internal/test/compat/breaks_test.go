@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,9 +11,13 @@ import (
 
 // testUpgradeCheckNamesBreaks runs today's program beside the data of the previous release.
 func testUpgradeCheckNamesBreaks(t *testing.T, program string) {
-	n := newNode(t, program).unpackFolder(fixture(release.Last(), "data.tar.gz"))
+	n := newNode(t, release.Last().Program(t)).start()
+	n.run("client", "create", "gateway", "--rate-per-hour", "36000000")
+	n.stop()
+
+	n.program = program
 	found := decode[breaks.Result](t, n.run("upgrade", "check", "--json"))
-	if !found.Checked || len(found.Breaks) == 0 {
+	if !found.Checked || len(found.Breaks) != 1 || !slices.Equal(found.Breaks[0].Concerns, []string{"gateway"}) {
 		t.Fatalf("the check has found %+v", found)
 	}
 

@@ -20,10 +20,8 @@ import (
 // endedLogEvents lists the messages of the newest release whose events no longer exist, each with a comment that says why.
 // A reworded message does not belong here.
 var endedLogEvents = []string{
-	// Waiting emails now outlast a restart.
-	"discarded emails that were still waiting to be sent, because the node is shutting down",
-	// A full spool fails the email like any other cause, with "cannot send an e-mail".
-	"dropped an e-mail because too many are waiting: check the mail server",
+	// Nodes write only format 2.
+	"the continuous backup has switched to format 2",
 }
 
 var logMethod = regexp.MustCompile(`^(Debug|Info|Warn|Error)(Context)?$`)

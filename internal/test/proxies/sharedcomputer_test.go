@@ -85,8 +85,9 @@ func (s *stage) checkMarkOutlivesCookies(b *testbrowser.Chromium) {
 	b.Open(s.auth + "/login").Forget()
 	b.Open(s.auth + "/account").Shows("#shared-notice")
 
-	// This form is older than the next loss of the cookies.
-	signInAs(b.Forget(), "alice").Click("#switch-person").Shows("#shared-notice")
+	// This form is older than the next loss of the cookies, like one that Back and Reload would send again.
+	b.Forget().Run(`document.body.id = "old-page"`, nil)
+	signInAs(b, "alice").Shows("body:not(#old-page) #shared-notice")
 
 	signInAs(b.Open(s.auth+"/account/shared-computer"), "chief").Click("#shared-unmark").Shows("#shared")
 	b.Forget()
