@@ -140,6 +140,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 		return e.findings(), nil
 	}
 
+	e.local.askNodesAhead()
 	e.checkCluster(cluster)
 	e.checkNodes(cluster.Nodes)
 	e.checkSlowCallers(cluster.Nodes)
