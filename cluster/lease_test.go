@@ -100,11 +100,6 @@ func TestCutOffNode(t *testing.T) {
 				apart, rest = rest[0], []*node{apart, rest[1]}
 			}
 
-			// A node's first lease can become valid before the node has noted since when it is up to date.
-			if _, err := apart.read(lease.Consistency{Level: lease.Strict}); err != nil {
-				t.Fatal(err)
-			}
-
 			c.pull(apart.Address())
 			var receipt *fsm.Receipt
 			testwait.Until(t, "a revocation without it", func() bool {

@@ -265,7 +265,7 @@ func (l *leases) renew(ctx context.Context) {
 			return
 		}
 
-		if l.fsm.WaitApplied(ctx, reply.Required) == nil && l.fsm.Migrated() {
+		if l.fsm.WaitApplied(ctx, reply.Required) == nil {
 			l.learn(reply.Sent)
 		}
 	}()
@@ -335,9 +335,13 @@ func (l *leases) clockTrouble() error {
 	return nil
 }
 
-// learn records that this node's state was up to date at the given moment.
+// learn records that this node's state was up to date at the given moment. That also counts during a migration, because
+// a lease from that time becomes valid when the migration ends.
 func (l *leases) learn(at lease.Stamp) {
-	l.unsure.Store(0)
+	if l.fsm.Migrated() {
+		l.unsure.Store(0)
+	}
+
 	for {
 		old := l.known.Load()
 		if int64(at) <= old || l.known.CompareAndSwap(old, int64(at)) {
@@ -358,9 +362,7 @@ func (l *leases) lead() bool {
 	l.apart.learn(now, 0)
 	l.link.heardLeader()
 	l.disk.readOnly.Store(l.disk.blocked(l.voters()))
-	if l.fsm.Migrated() {
-		l.learn(now)
-	}
+	l.learn(now)
 	return true
 }
 

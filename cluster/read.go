@@ -131,7 +131,7 @@ func (r *readers) staleReading() (lease.Reading, bool) {
 // staleness returns the time since this node's state was last known to be up to date.
 func (r *readers) staleness() (_ time.Duration, known bool) {
 	at := lease.Stamp(r.leases.known.Load())
-	return at.Until(r.leases.now()), at != 0
+	return at.Until(r.leases.now()), at != 0 && r.leases.fsm.Migrated()
 }
 
 // cutOff tells whether requests that need the leader should fail at once. That applies only with stale reads, because
