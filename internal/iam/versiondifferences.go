@@ -45,3 +45,21 @@ const AccountsFollowMemberships VersionRule = 12
 // FormsAreRedirected means that every node can show the outcome of a form after a redirect, and notes in the browser
 // whose second step is open.
 const FormsAreRedirected VersionRule = 12
+
+// Changes of users and clients
+
+// OneWayToChange means that a change of a user or a client has the same consequences, whoever makes it.
+const OneWayToChange VersionRule = 12
+
+// Imports
+
+// SixImportRules means that files, databases and exports are imported by the six rules of docs/reference/imports.md.
+const SixImportRules VersionRule = 12
+
+// KeysAreImported means that every node accepts the API keys of another system.
+const KeysAreImported VersionRule = 12
+
+// APIs
+
+// APIsAreKnown means that every node knows clients of the kind "api", with their claims, keys and routes.
+const APIsAreKnown VersionRule = 12
