@@ -75,7 +75,7 @@ func (l *leases) catchUpWithoutClock(ctx context.Context) (iam.Time, error) {
 // dateOf returns the time that a command carries. If this node's clock is wrong, a revocation gets the leader's time. The leader
 // would refuse a later time, and an earlier one would spare the newest tokens.
 func (p *proposer) dateOf(ctx context.Context, origin fsm.Origin, cmd fsm.Command) (iam.Time, error) {
-	if l := p.fences.leases; (cmd.Revokes() || origin.Actor == iam.ActorOperator) && l.clockTrouble() != nil {
+	if l := p.fences.leases; (fsm.Revokes(cmd) || origin.Actor == iam.ActorOperator) && l.clockTrouble() != nil {
 		return l.catchUpWithoutClock(ctx)
 	}
 	return p.now(), nil

@@ -15,12 +15,6 @@ type RequestAccess struct {
 	Request iam.AccessRequest `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*RequestAccess) Kind() Kind { return kindRequestAccess }
-
-// Revokes implements Command.
-func (*RequestAccess) Revokes() bool { return false }
-
 // event is empty because apply records only a request that is new.
 func (*RequestAccess) event() Event { return Event{} }
 
@@ -115,10 +109,7 @@ type AnswerAccessRequest struct {
 	IfVersion uint64 `cbor:"4,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*AnswerAccessRequest) Kind() Kind { return kindAnswerAccessRequest }
-
-// Revokes implements Command, as in ChangeMembers.
+// Revokes implements sometimesRevoking, as in ChangeMembers.
 func (c *AnswerAccessRequest) Revokes() bool { return c.Answer == ApproveRequest }
 
 // event is empty because only apply knows whose request it is.

@@ -14,12 +14,6 @@ import (
 // some point, even if access was restored since. No such session can be continued meanwhile.
 type ReviewSessions struct{}
 
-// Kind implements Command.
-func (*ReviewSessions) Kind() Kind { return kindReviewSessions }
-
-// Revokes implements Command. The change that began the review has revoked the tokens.
-func (*ReviewSessions) Revokes() bool { return false }
-
 func (*ReviewSessions) event() Event { return Event{} }
 
 // Validate implements Command.

@@ -29,12 +29,6 @@ type PutACME struct {
 	OldValue []byte `cbor:"3,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*PutACME) Kind() Kind { return kindPutACME }
-
-// Revokes implements Command.
-func (*PutACME) Revokes() bool { return false }
-
 // event is zero because certificate data affects no permissions, and a single challenge causes several writes.
 func (*PutACME) event() Event { return Event{} }
 
@@ -70,12 +64,6 @@ type DeleteACME struct {
 	Key string `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*DeleteACME) Kind() Kind { return kindDeleteACME }
-
-// Revokes implements Command.
-func (*DeleteACME) Revokes() bool { return false }
-
 func (*DeleteACME) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -103,12 +91,6 @@ type TakeLock struct {
 	Holder  iam.ID `cbor:"2,keyasint"`
 	Seconds int64  `cbor:"3,keyasint"`
 }
-
-// Kind implements Command.
-func (*TakeLock) Kind() Kind { return kindTakeLock }
-
-// Revokes implements Command.
-func (*TakeLock) Revokes() bool { return false }
 
 func (*TakeLock) event() Event { return Event{} }
 
@@ -138,12 +120,6 @@ type ReleaseLock struct {
 	Name   string `cbor:"1,keyasint"`
 	Holder iam.ID `cbor:"2,keyasint"`
 }
-
-// Kind implements Command.
-func (*ReleaseLock) Kind() Kind { return kindReleaseLock }
-
-// Revokes implements Command.
-func (*ReleaseLock) Revokes() bool { return false }
 
 func (*ReleaseLock) event() Event { return Event{} }
 

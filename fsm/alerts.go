@@ -40,12 +40,6 @@ type AlertEnd struct {
 	Version uint64       `cbor:"2,keyasint"`
 }
 
-// Kind implements Command.
-func (*RecordAlerts) Kind() Kind { return kindRecordAlerts }
-
-// Revokes implements Command.
-func (*RecordAlerts) Revokes() bool { return false }
-
 func (*RecordAlerts) event() Event { return Event{} }
 
 // Validate implements Command.

@@ -18,12 +18,6 @@ type CreateAPIKey struct {
 	Caller iam.ID `cbor:"3,keyasint,omitzero"`
 }
 
-// Kind implements Command.
-func (*CreateAPIKey) Kind() Kind { return kindCreateAPIKey }
-
-// Revokes implements Command.
-func (*CreateAPIKey) Revokes() bool { return false }
-
 // event is zero because apply writes an entry that names the key and its scopes.
 func (*CreateAPIKey) event() Event { return Event{} }
 
@@ -132,12 +126,6 @@ type RevokeAPIKey struct {
 	ID    iam.ID `cbor:"2,keyasint"`
 }
 
-// Kind implements Command.
-func (*RevokeAPIKey) Kind() Kind { return kindRevokeAPIKey }
-
-// Revokes implements Command.
-func (*RevokeAPIKey) Revokes() bool { return true }
-
 func (*RevokeAPIKey) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -167,12 +155,6 @@ func removeAPIKeys(tx *store.Tx, owner iam.ID, matches func(iam.APIKey) bool) {
 type RecordKeyUse struct {
 	Uses []Use `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*RecordKeyUse) Kind() Kind { return kindRecordKeyUse }
-
-// Revokes implements Command.
-func (*RecordKeyUse) Revokes() bool { return false }
 
 func (*RecordKeyUse) event() Event { return Event{} }
 
@@ -275,12 +257,6 @@ type ResumeAPIKeys struct {
 	IDs    []iam.ID `cbor:"1,keyasint"`
 	Revoke bool     `cbor:"2,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*ResumeAPIKeys) Kind() Kind { return kindResumeAPIKeys }
-
-// Revokes implements Command. No node accepts a suspended key, so revoking one takes nothing away.
-func (*ResumeAPIKeys) Revokes() bool { return false }
 
 // event is zero because apply writes an entry for each key.
 func (*ResumeAPIKeys) event() Event { return Event{} }

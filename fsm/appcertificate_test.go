@@ -85,7 +85,7 @@ func TestAppNamesStayApart(t *testing.T) {
 
 			before := m.dump()
 			if m.ask(Origin{Actor: "test"}, cmd).Refusal == nil {
-				accepted[cmd.Kind()] = true
+				accepted[KindOf(cmd)] = true
 			} else if diff := changed(before, m.dump()); diff != "" {
 				rt.Fatalf("a refused %T changed the state: %s", cmd, diff)
 			}

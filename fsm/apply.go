@@ -27,7 +27,7 @@ const (
 	followUps                           // step 4: skipped by frequent commands that change no rule and no credential
 )
 
-func skipsStep(cmd Command, step optionalSteps) bool { return registry[cmd.Kind()].skips&step != 0 }
+func skipsStep(cmd Command, step optionalSteps) bool { return registry[KindOf(cmd)].skips&step != 0 }
 
 func (f *FSM) applyEntry(tx *store.Tx, entry *raft.Log) (any, error) {
 	if entry.Type == raft.LogConfiguration {
@@ -49,7 +49,7 @@ func (f *FSM) applyEntry(tx *store.Tx, entry *raft.Log) (any, error) {
 	m := Meta{Origin: e.Origin, Index: entry.Index, At: tx.Meta.Time, Version: iam.CommandVersion(max(1, tx.Meta.Needs))}
 	tx.BeginEntry(m.Version)
 	response, err := applyOnce(tx, m, cmd)
-	response.Revokes = response.Revokes || cmd.Revokes()
+	response.Revokes = response.Revokes || Revokes(cmd)
 
 	if err == nil {
 		err = tx.Err()
@@ -60,7 +60,7 @@ func (f *FSM) applyEntry(tx *store.Tx, entry *raft.Log) (any, error) {
 // applyOnce applies the command, unless its request id shows that it was applied before.
 func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 	if past, ok := tx.Outcome(m.RequestID); ok && past.ExpiresAt > m.At && !detectsRetries(m, cmd, outcomeRevoked(cmd, past)) {
-		if past.Kind != uint64(cmd.Kind()) || past.Actor != m.Actor {
+		if past.Kind != uint64(KindOf(cmd)) || past.Actor != m.Actor {
 			return Response{Refusal: iam.Errorf(iam.Conflict, "The idempotency key was used for another request.")}, nil
 		}
 
@@ -92,12 +92,12 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 		tx.PutOutcome(store.Outcome{
 			RequestID: m.RequestID,
 			Index:     m.Index,
-			Kind:      uint64(cmd.Kind()),
+			Kind:      uint64(KindOf(cmd)),
 			Value:     response.Result.Value,
 			Refusal:   refusal,
 			ExpiresAt: m.At.Add(OutcomeLifetime),
 			Actor:     m.Actor,
-			Worded:    refusal != nil || cmd.Kind() == kindImportBatch,
+			Worded:    refusal != nil || KindOf(cmd) == kindImportBatch,
 		})
 	}
 

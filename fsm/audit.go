@@ -22,12 +22,6 @@ type TrimAudit struct {
 	Checkpoint iam.AuditCheckpoint `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*TrimAudit) Kind() Kind { return kindTrimAudit }
-
-// Revokes implements Command.
-func (*TrimAudit) Revokes() bool { return false }
-
 func (c *TrimAudit) event() Event {
 	return Event{"audit.trimmed", strconv.FormatUint(c.Checkpoint.Sequence, 10)}
 }
@@ -62,12 +56,6 @@ func (c *TrimAudit) apply(tx *store.Tx, m Meta) (any, error) {
 type SignAudit struct {
 	Checkpoints []iam.AuditCheckpoint `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*SignAudit) Kind() Kind { return kindSignAudit }
-
-// Revokes implements Command.
-func (*SignAudit) Revokes() bool { return false }
 
 func (*SignAudit) event() Event { return Event{} }
 

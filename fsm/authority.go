@@ -17,12 +17,6 @@ type PutAuthority struct {
 	Was iam.ID `cbor:"2,keyasint,omitzero"`
 }
 
-// Kind implements Command.
-func (*PutAuthority) Kind() Kind { return kindPutAuthority }
-
-// Revokes implements Command.
-func (*PutAuthority) Revokes() bool { return false }
-
 func (c *PutAuthority) event() Event { return Event{"authority.saved", c.Authority.ID.String()} }
 
 // Validate implements Command.
@@ -60,12 +54,6 @@ type PutAppCertificate struct {
 	Certificate iam.AppCertificate `cbor:"1,keyasint"`
 	Renews      bool               `cbor:"2,keyasint,omitempty"` // whether it renews the row with the same ID
 }
-
-// Kind implements Command.
-func (*PutAppCertificate) Kind() Kind { return kindPutAppCertificate }
-
-// Revokes implements Command.
-func (*PutAppCertificate) Revokes() bool { return false }
 
 // event is zero because apply writes an entry with the names and the serial number.
 func (*PutAppCertificate) event() Event { return Event{} }
@@ -163,12 +151,6 @@ func saveAppCertificate(tx *store.Tx, m Meta, event string, c iam.AppCertificate
 type RetireAppCertificate struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*RetireAppCertificate) Kind() Kind { return kindRetireAppCertificate }
-
-// Revokes implements Command.
-func (*RetireAppCertificate) Revokes() bool { return false }
 
 // event is zero because apply writes an entry with the names and the serial number.
 func (*RetireAppCertificate) event() Event { return Event{} }

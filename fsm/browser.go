@@ -24,10 +24,7 @@ type StartBrowser struct {
 	Client   string      `cbor:"4,keyasint,omitempty"` // the application of the sign-in; only for the audit log
 }
 
-// Kind implements Command.
-func (*StartBrowser) Kind() Kind { return kindStartBrowser }
-
-// Revokes implements Command.
+// Revokes implements sometimesRevoking.
 func (c *StartBrowser) Revokes() bool { return !c.Replaces.IsZero() }
 
 func (c *StartBrowser) event() Event { return Event{"browser.started", c.Browser.UserID.String()} }
@@ -115,12 +112,6 @@ type ProveBrowser struct {
 	Client string  `cbor:"5,keyasint,omitempty"` // as in StartBrowser
 }
 
-// Kind implements Command.
-func (*ProveBrowser) Kind() Kind { return kindProveBrowser }
-
-// Revokes implements Command.
-func (*ProveBrowser) Revokes() bool { return false }
-
 func (c *ProveBrowser) event() Event { return Event{"browser.proved", c.ID.String()} }
 
 // Validate implements Command.
@@ -197,12 +188,6 @@ type EndBrowsers struct {
 	Trusted iam.Time `cbor:"710,keyasint,omitempty"`
 	Resumed iam.Time `cbor:"711,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*EndBrowsers) Kind() Kind { return kindEndBrowsers }
-
-// Revokes implements Command.
-func (*EndBrowsers) Revokes() bool { return true }
 
 func (c *EndBrowsers) event() Event {
 	if c.Expired > 0 {
@@ -318,10 +303,7 @@ type FinishSignInStep struct {
 	Client   string       `cbor:"4,keyasint,omitempty"` // as in StartBrowser
 }
 
-// Kind implements Command.
-func (*FinishSignInStep) Kind() Kind { return kindFinishSignInStep }
-
-// Revokes implements Command.
+// Revokes implements sometimesRevoking.
 func (c *FinishSignInStep) Revokes() bool { return c.Password != nil }
 
 func (c *FinishSignInStep) event() Event {

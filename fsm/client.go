@@ -16,12 +16,6 @@ type CreateClient struct {
 	Client iam.Client `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*CreateClient) Kind() Kind { return kindCreateClient }
-
-// Revokes implements Command.
-func (*CreateClient) Revokes() bool { return false }
-
 func (c *CreateClient) event() Event { return Event{"client.created", c.Client.ClientID} }
 
 // Validate implements Command.
@@ -76,12 +70,6 @@ type UpdateClient struct {
 	Client    iam.Client `cbor:"1,keyasint"`
 	IfVersion uint64     `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
-
-// Kind implements Command.
-func (*UpdateClient) Kind() Kind { return kindUpdateClient }
-
-// Revokes implements Command. Whether something is taken away is known only where it is applied.
-func (*UpdateClient) Revokes() bool { return true }
 
 func (c *UpdateClient) event() Event { return Event{"client.updated", c.Client.ClientID} }
 
@@ -206,12 +194,6 @@ type DeleteClient struct {
 	// IfAbandoned keeps a client that was used after it was found to be abandoned: see iam.Client.Abandoned.
 	IfAbandoned bool `cbor:"3,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*DeleteClient) Kind() Kind { return kindDeleteClient }
-
-// Revokes implements Command.
-func (*DeleteClient) Revokes() bool { return true }
 
 func (c *DeleteClient) event() Event { return Event{"client.deleted", c.ID.String()} }
 

@@ -22,13 +22,6 @@ type RotateSecret struct {
 	Sealed    []byte `cbor:"530,keyasint,omitempty"` // the new iam.Client.SealedSecret
 }
 
-// Kind implements Command.
-func (*RotateSecret) Kind() Kind { return kindRotateSecret }
-
-// Revokes implements Command. Without a grace period, the old secret must be invalid on all nodes before the response is sent. With one,
-// that applies to an older secret for which there is no room.
-func (*RotateSecret) Revokes() bool { return true }
-
 func (c *RotateSecret) event() Event { return Event{"client.secret_rotated", c.ID.String()} }
 
 // Validate implements Command.
@@ -164,12 +157,6 @@ type Use struct {
 type RecordUse struct {
 	Uses []Use `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*RecordUse) Kind() Kind { return kindRecordUse }
-
-// Revokes implements Command.
-func (*RecordUse) Revokes() bool { return false }
 
 func (*RecordUse) event() Event { return Event{} }
 

@@ -15,12 +15,6 @@ type Initialize struct {
 	Roles    []iam.Role   `cbor:"3,keyasint"`
 }
 
-// Kind implements Command.
-func (*Initialize) Kind() Kind { return kindInitialize }
-
-// Revokes implements Command.
-func (*Initialize) Revokes() bool { return false }
-
 func (c *Initialize) event() Event { return Event{"cluster.initialized", ""} }
 
 // Validate implements Command.
@@ -90,32 +84,6 @@ func (c *Initialize) apply(tx *store.Tx, m Meta) (any, error) {
 	return nil, nil
 }
 
-// SetSettings copies the leader's configuration into the cluster's settings. It comes from nodes before version 2. Invariant: it changes
-// nothing once ChangeSettings has been used.
-type SetSettings struct {
-	Settings iam.Settings `cbor:"1,keyasint"`
-}
-
-// Kind implements Command.
-func (*SetSettings) Kind() Kind { return kindSetSettings }
-
-// Revokes implements Command.
-func (*SetSettings) Revokes() bool { return false }
-
-func (c *SetSettings) event() Event { return Event{"settings.changed", ""} }
-
-// Validate implements Command.
-func (c *SetSettings) Validate() error { return c.Settings.Check() }
-
-func (c *SetSettings) apply(tx *store.Tx, _ Meta) (any, error) {
-	if is, _ := tx.Settings(); is.Version != 0 { // which takes a command of version 2
-		return nil, iam.Errorf(iam.Conflict, "A node with an old Keystone release tried to copy its own configuration into the cluster's settings. "+
-			"Keystone ignored this, because the settings are now managed with \"keystone settings set\".")
-	}
-	tx.PutSettings(c.Settings)
-	return nil, nil
-}
-
 // Expire removes expired sessions, revocations, keys and outcomes, after finishing any pending Sweep. It uses the state's clock, so a
 // proposer whose clock is ahead can expire rows early only by as much as it has advanced that clock. Its value is the number of rows
 // removed.
@@ -125,12 +93,6 @@ type Expire struct {
 	Trusted iam.Time `cbor:"710,keyasint,omitempty"`
 	Resumed iam.Time `cbor:"711,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*Expire) Kind() Kind { return kindExpire }
-
-// Revokes implements Command.
-func (*Expire) Revokes() bool { return false }
 
 func (*Expire) event() Event { return Event{} }
 
@@ -171,12 +133,6 @@ func (c *Expire) apply(tx *store.Tx, m Meta) (any, error) {
 type RecordAudit struct {
 	Entries []iam.AuditEntry `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*RecordAudit) Kind() Kind { return kindRecordAudit }
-
-// Revokes implements Command.
-func (*RecordAudit) Revokes() bool { return false }
 
 func (*RecordAudit) event() Event { return Event{} }
 

@@ -17,15 +17,10 @@ const envelopeFormat = 1
 // MaxCommand bounds an encoded log entry in bytes, so that none delays the heartbeats of raft.
 const MaxCommand = 256 << 10
 
-// Command is one change of the state.
+// Command is one change of the state. The registry has its number, and says whether it revokes access.
 type Command interface {
-	// Kind is the command's number in the log.
-	Kind() Kind
 	// Validate refuses what could never be applied. It is stateless and runs before the log.
 	Validate() error
-	// Revokes tells whether the command removes access that an existing token may grant. If so, success must not be reported before the
-	// other nodes know of the change.
-	Revokes() bool
 
 	// event names the change in the audit log; the zero Event keeps it out.
 	event() Event
@@ -137,7 +132,7 @@ func Encode(origin Origin, at iam.Time, cmd Command) ([]byte, error) {
 		return nil, explainInvalidCommand(err)
 	}
 	entry := store.Encode(envelope{
-		Format: envelopeFormat, Kind: cmd.Kind(), MinVersion: Needs(cmd), At: at,
+		Format: envelopeFormat, Kind: KindOf(cmd), MinVersion: Needs(cmd), At: at,
 		Origin: bounded(origin), Payload: store.Encode(tidy(cmd)),
 	}.withAgentPacked())
 	if len(entry) > MaxCommand {

@@ -18,12 +18,6 @@ type PutConsent struct {
 	Scopes []string `cbor:"3,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*PutConsent) Kind() Kind { return kindPutConsent }
-
-// Revokes implements Command.
-func (*PutConsent) Revokes() bool { return false }
-
 func (c *PutConsent) event() Event { return Event{"consent.given", c.Client.String()} }
 
 // Validate implements Command.
@@ -72,12 +66,6 @@ type EndConsent struct {
 	User   iam.ID `cbor:"1,keyasint"`
 	Client iam.ID `cbor:"2,keyasint"` // the id of the client's row
 }
-
-// Kind implements Command.
-func (*EndConsent) Kind() Kind { return kindEndConsent }
-
-// Revokes implements Command.
-func (*EndConsent) Revokes() bool { return true }
 
 func (c *EndConsent) event() Event { return Event{"consent.withdrawn", c.Client.String()} }
 

@@ -15,12 +15,6 @@ type ConfirmDate struct {
 	Day iam.Time `cbor:"1,keyasint"` // its start in UTC
 }
 
-// Kind implements Command.
-func (*ConfirmDate) Kind() Kind { return kindConfirmDate }
-
-// Revokes implements Command.
-func (*ConfirmDate) Revokes() bool { return false }
-
 func (c *ConfirmDate) event() Event {
 	return Event{"cluster.date_confirmed", c.Day.Std().Format(time.DateOnly)}
 }

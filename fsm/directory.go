@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -22,12 +21,6 @@ type FollowDirectory struct {
 	// Missing says that Left is only inferred, because the entry can't be found or read. The person is then suspended.
 	Missing bool `cbor:"1180,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*FollowDirectory) Kind() Kind { return kindFollowDirectory }
-
-// Revokes implements Command.
-func (*FollowDirectory) Revokes() bool { return true }
 
 // event is zero because apply writes entries for what changes.
 func (*FollowDirectory) event() Event { return Event{} }
@@ -149,12 +142,6 @@ type NoteDirectoryFaults struct {
 	Faults   iam.DirectoryFaults `cbor:"2,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*NoteDirectoryFaults) Kind() Kind { return kindNoteDirectoryFaults }
-
-// Revokes implements Command.
-func (*NoteDirectoryFaults) Revokes() bool { return false }
-
 func (*NoteDirectoryFaults) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -174,65 +161,11 @@ func (c *NoteDirectoryFaults) apply(tx *store.Tx, m Meta) (any, error) {
 	return nil, nil
 }
 
-// SetLeaverBrake applies, confirms or releases the brake of a directory. Invariant: only the numbers that the brake shows can be
-// confirmed, and counting the same people again does not undo that. It has no value. Only release 0.6.0 proposes it.
-type SetLeaverBrake struct {
-	Provider iam.ID          `cbor:"1,keyasint"`
-	Brake    iam.LeaverBrake `cbor:"2,keyasint,omitzero"`
-}
-
-// Kind implements Command.
-func (*SetLeaverBrake) Kind() Kind { return kindSetLeaverBrake }
-
-// Revokes implements Command. FollowDirectory suspends the people.
-func (*SetLeaverBrake) Revokes() bool { return false }
-
-// event is zero because apply writes an entry with the numbers.
-func (*SetLeaverBrake) event() Event { return Event{} }
-
-// Validate implements Command.
-func (c *SetLeaverBrake) Validate() error {
-	if c.Brake.Missing < 0 || c.Brake.Missing > c.Brake.People {
-		return iam.Errorf(iam.InternalError, "The number of missing people must be between 0 and the number of all people.")
-	}
-	return nil
-}
-
-func (c *SetLeaverBrake) apply(tx *store.Tx, m Meta) (any, error) {
-	p, exists := tx.Provider(c.Provider)
-	event := "provider.leavers_held"
-	switch {
-	case !exists:
-		return nil, noProvider()
-	case c.Brake.Confirmed && p.Brake.Missing == 0:
-		return nil, iam.Errorf(iam.Conflict, "There is nothing to confirm, because no unusual number of people is missing from this provider.")
-	case c.Brake.Confirmed && c.Brake.Missing != p.Brake.Missing:
-		return nil, iam.Errorf(iam.Conflict, "The number of missing people has just changed. Look at the provider again.")
-	case c.Brake.Confirmed:
-		event = "provider.leavers_confirmed"
-	case c.Brake.Missing == p.Brake.Missing:
-		return nil, nil
-	case c.Brake.Missing == 0:
-		event = "provider.leavers_settled"
-	}
-
-	p.Brake = c.Brake
-	tx.PutProvider(p)
-	granted(tx, m, event, p.ID.String(), []string{"missing=" + strconv.Itoa(c.Brake.Missing)})
-	return nil, nil
-}
-
 // NoteSubgroups stores iam.Link.Subgroups. Invariant: it changes nothing else, and ignores a link that is gone or replaced. It has no
 // value.
 type NoteSubgroups struct {
 	Link iam.Link `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*NoteSubgroups) Kind() Kind { return kindNoteSubgroups }
-
-// Revokes implements Command.
-func (*NoteSubgroups) Revokes() bool { return false }
 
 func (*NoteSubgroups) event() Event { return Event{} }
 

@@ -18,12 +18,6 @@ type RequestEmail struct {
 	Digest []byte `cbor:"3,keyasint"`
 }
 
-// Kind implements Command.
-func (*RequestEmail) Kind() Kind { return kindRequestEmail }
-
-// Revokes implements Command.
-func (*RequestEmail) Revokes() bool { return false }
-
 func (c *RequestEmail) event() Event { return Event{"email.change_requested", c.User.String()} }
 
 // Validate implements Command.
@@ -74,12 +68,6 @@ type ChangeEmail struct {
 	Browser  iam.ID `cbor:"3,keyasint,omitzero"`
 	ByHolder bool   `cbor:"4,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*ChangeEmail) Kind() Kind { return kindChangeEmail }
-
-// Revokes implements Command.
-func (*ChangeEmail) Revokes() bool { return true }
 
 func (c *ChangeEmail) event() Event { return Event{"email.changed", c.User.String()} }
 
@@ -188,12 +176,6 @@ type RecordDelivery struct {
 	Digest   []byte                `cbor:"3,keyasint,omitempty"`
 	Delivery iam.Delivery          `cbor:"4,keyasint"` // an email that was sent late still names its earlier problem
 }
-
-// Kind implements Command.
-func (*RecordDelivery) Kind() Kind { return kindRecordDelivery }
-
-// Revokes implements Command.
-func (*RecordDelivery) Revokes() bool { return false }
 
 func (c *RecordDelivery) event() Event {
 	switch {

@@ -22,12 +22,6 @@ type IssueEmailToken struct {
 	Client string `cbor:"145,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*IssueEmailToken) Kind() Kind { return kindIssueEmailToken }
-
-// Revokes implements Command.
-func (*IssueEmailToken) Revokes() bool { return false }
-
 func (c *IssueEmailToken) event() Event {
 	if c.Purpose == iam.ResetPassword {
 		return Event{"password.reset_requested", c.User.String()}
@@ -119,12 +113,6 @@ type ResetPassword struct {
 	New    NewPassword `cbor:"3,keyasint"`
 }
 
-// Kind implements Command.
-func (*ResetPassword) Kind() Kind { return kindResetPassword }
-
-// Revokes implements Command.
-func (*ResetPassword) Revokes() bool { return true }
-
 func (c *ResetPassword) event() Event { return Event{"password.reset", c.User.String()} }
 
 // Validate implements Command.
@@ -169,12 +157,6 @@ type ConfirmEmail struct {
 	// ByHolder says that the same was shown in another way, such as by the password.
 	ByHolder bool `cbor:"4,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*ConfirmEmail) Kind() Kind { return kindConfirmEmail }
-
-// Revokes implements Command.
-func (*ConfirmEmail) Revokes() bool { return true }
 
 func (c *ConfirmEmail) event() Event { return Event{"email.verified", c.User.String()} }
 

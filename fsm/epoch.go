@@ -18,12 +18,6 @@ type RevokeAll struct {
 	ClockRepair bool `cbor:"710,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*RevokeAll) Kind() Kind { return kindRevokeAll }
-
-// Revokes implements Command.
-func (*RevokeAll) Revokes() bool { return true }
-
 func (c *RevokeAll) event() Event { return Event{"cluster.epoch_raised", c.Reason} }
 
 // Validate implements Command.

@@ -14,12 +14,6 @@ type EraseResults struct {
 	Requests []iam.ID `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*EraseResults) Kind() Kind { return kindEraseResults }
-
-// Revokes implements Command.
-func (*EraseResults) Revokes() bool { return false }
-
 func (*EraseResults) event() Event { return Event{} }
 
 // Validate implements Command.

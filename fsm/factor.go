@@ -25,10 +25,7 @@ type AddFactor struct {
 	FactorCode []byte `cbor:"190,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*AddFactor) Kind() Kind { return kindAddFactor }
-
-// Revokes implements Command.
+// Revokes implements sometimesRevoking.
 func (c *AddFactor) Revokes() bool { return c.replaces() }
 
 // replaces tells whether the factor takes the place of an earlier one of its kind.
@@ -133,12 +130,6 @@ type RemoveFactor struct {
 	NeedsSetupCode bool `cbor:"1190,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*RemoveFactor) Kind() Kind { return kindRemoveFactor }
-
-// Revokes implements Command.
-func (*RemoveFactor) Revokes() bool { return true }
-
 func (c *RemoveFactor) event() Event { return Event{"factor.removed", c.User.String()} }
 
 // Validate implements Command.
@@ -201,12 +192,6 @@ type RenameFactor struct {
 	Name string `cbor:"3,keyasint"`
 }
 
-// Kind implements Command.
-func (*RenameFactor) Kind() Kind { return kindRenameFactor }
-
-// Revokes implements Command.
-func (*RenameFactor) Revokes() bool { return false }
-
 func (c *RenameFactor) event() Event { return Event{"factor.renamed", c.User.String()} }
 
 // Validate implements Command.
@@ -236,12 +221,6 @@ type ResetFactors struct {
 	// DoubtAddress withdraws the confirmation of the user's email address; see access.AddressIsInDoubt.
 	DoubtAddress bool `cbor:"215,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*ResetFactors) Kind() Kind { return kindResetFactors }
-
-// Revokes implements Command.
-func (*ResetFactors) Revokes() bool { return true }
 
 func (c *ResetFactors) hasSetupCode() bool { return c.SetupCode != [sha256.Size]byte{} }
 
@@ -298,52 +277,6 @@ func removeFactors(tx *store.Tx, user iam.ID) {
 	}
 }
 
-// PutDataKey stores a data key. Invariant: an existing key can only be resealed, and only if Was matches its current sealed form.
-type PutDataKey struct {
-	Key iam.DataKey `cbor:"1,keyasint"`
-	Was []byte      `cbor:"2,keyasint,omitempty"` // the sealed form that it replaces
-}
-
-// Kind implements Command.
-func (*PutDataKey) Kind() Kind { return kindPutDataKey }
-
-// Revokes implements Command.
-func (*PutDataKey) Revokes() bool { return false }
-
-func (*PutDataKey) event() Event { return Event{} }
-
-// Validate implements Command.
-func (c *PutDataKey) Validate() error {
-	if c.Key.Name == "" || len(c.Key.Name) > 64 || len(c.Key.Sealed) == 0 || len(c.Key.Sealed) > 1024+32*int(c.Key.Generation) {
-		return iam.Errorf(iam.InternalError, "A data encryption key needs a name and encrypted key material.")
-	}
-	return nil
-}
-
-func (c *PutDataKey) apply(tx *store.Tx, _ Meta) (any, error) {
-	if is, exists := tx.DataKey(c.Key.Name); exists && !equal(is.Sealed, c.Was) {
-		return nil, iam.Errorf(iam.Conflict, "Your request collided with another request that was changing Keystone's encryption keys. Try again.")
-	}
-	tx.PutDataKey(c.Key)
-	return nil, nil
-}
-
 // In each response, a passkey says whether it can be copied to other devices. WebAuthn Level 3 §6.1.3 forbids this flag
 // to change, but it does change when a system update starts to synchronize passkeys. The signature still proves
 // possession of the key, so the change is only recorded.
-
-// isSynced tells whether the passkey can be copied, as of this proof.
-func (p Proof) isSynced(f iam.Factor) bool {
-	if p.Synced != nil {
-		return *p.Synced
-	}
-	return f.Synced
-}
-
-// recordSync updates f.Synced from the proof, and writes an audit entry if it has changed.
-func (p Proof) recordSync(tx *store.Tx, m Meta, f *iam.Factor) {
-	if change := marked("synced", f.Synced, p.isSynced(*f)); change != nil {
-		f.Synced = !f.Synced
-		granted(tx, m, "factor.sync_changed", f.User.String(), append(change, f.ID.String()))
-	}
-}

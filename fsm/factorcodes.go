@@ -19,12 +19,6 @@ type IssueOneTimeCode struct {
 	Maker     iam.ID `cbor:"5,keyasint,omitzero"` // see iam.EmailToken
 }
 
-// Kind implements Command.
-func (*IssueOneTimeCode) Kind() Kind { return kindIssueOneTimeCode }
-
-// Revokes implements Command.
-func (*IssueOneTimeCode) Revokes() bool { return false }
-
 func (c *IssueOneTimeCode) event() Event { return Event{"one_time_code.created", c.User.String()} }
 
 // Validate implements Command.
@@ -90,12 +84,6 @@ type IssueCode struct {
 	To      string                `cbor:"3,keyasint"` // the address or phone number
 	Digest  []byte                `cbor:"4,keyasint"`
 }
-
-// Kind implements Command.
-func (*IssueCode) Kind() Kind { return kindIssueCode }
-
-// Revokes implements Command.
-func (*IssueCode) Revokes() bool { return false }
 
 func (c *IssueCode) event() Event { return Event{"factor.code_sent", c.User.String()} }
 

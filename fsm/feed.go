@@ -24,12 +24,6 @@ type PutCenter struct {
 	Problem *string `cbor:"4,keyasint,omitzero"`
 }
 
-// Kind implements Command.
-func (*PutCenter) Kind() Kind { return kindPutCenter }
-
-// Revokes implements Command.
-func (*PutCenter) Revokes() bool { return false }
-
 func (c *PutCenter) event() Event {
 	switch {
 	case c.Keys != nil:
@@ -98,12 +92,6 @@ type StageFeed struct {
 	Part      iam.FeedPart `cbor:"3,keyasint"`
 }
 
-// Kind implements Command.
-func (*StageFeed) Kind() Kind { return kindStageFeed }
-
-// Revokes implements Command.
-func (*StageFeed) Revokes() bool { return false }
-
 func (*StageFeed) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -156,12 +144,6 @@ type BeginFeed struct {
 	SharesPasskeys bool   `cbor:"8,keyasint,omitempty"` // what the staged changes assume
 	File           bool   `cbor:"9,keyasint,omitempty"` // the feed came as a file, which is audited
 }
-
-// Kind implements Command.
-func (*BeginFeed) Kind() Kind { return kindBeginFeed }
-
-// Revokes implements Command. The new feed may expire sooner than the previous one.
-func (*BeginFeed) Revokes() bool { return true }
 
 func (c *BeginFeed) event() Event {
 	switch {
@@ -295,12 +277,6 @@ func (c *BeginFeed) takeSettings(tx *store.Tx, m Meta, old iam.Settings, center 
 // AdvanceFeed applies the next changes of the accepted feed. The leader repeats it while iam.FeedIntake.Applying is
 // set. Invariant: no change is refused, and only the last step extends the time in which fed users are admitted.
 type AdvanceFeed struct{}
-
-// Kind implements Command.
-func (*AdvanceFeed) Kind() Kind { return kindAdvanceFeed }
-
-// Revokes implements Command.
-func (*AdvanceFeed) Revokes() bool { return true }
 
 // event is zero because apply writes entries for what changes.
 func (*AdvanceFeed) event() Event { return Event{} }

@@ -19,12 +19,6 @@ type ExtendFeed struct {
 	Administrator iam.ID `cbor:"3,keyasint,omitzero"`
 }
 
-// Kind implements Command.
-func (*ExtendFeed) Kind() Kind { return kindExtendFeed }
-
-// Revokes implements Command. Every node must admit fed people before the answer says that they can sign in again.
-func (*ExtendFeed) Revokes() bool { return true }
-
 // event is zero because apply writes an entry with the new deadline.
 func (*ExtendFeed) event() Event { return Event{} }
 
@@ -140,12 +134,6 @@ type RecordExtensionCode struct {
 	Site    iam.ID `cbor:"1,keyasint"`
 	Seconds int64  `cbor:"2,keyasint"`
 }
-
-// Kind implements Command.
-func (*RecordExtensionCode) Kind() Kind { return kindRecordExtensionCode }
-
-// Revokes implements Command.
-func (*RecordExtensionCode) Revokes() bool { return false }
 
 // event is zero because apply writes an entry with the length of the extension.
 func (*RecordExtensionCode) event() Event { return Event{} }

@@ -273,3 +273,12 @@ func (f feeding) revives(old, u iam.User, was, is iam.FedRow) bool {
 	return holdsLess(u, old) || is.PasswordChangedAt < was.PasswordChangedAt || lacks(was.Passkeys, is.Passkeys) || (old.FedFactor && !u.FedFactor) ||
 		lacks(was.SSHKeys, is.SSHKeys) || f.holdsRevived(u)
 }
+
+// followSuspension suspends a fed user, or lifts that, as the center has. The caller writes u.
+func (f feeding) followSuspension(u *iam.User, row iam.FedUser) {
+	if row.Suspended {
+		suspend(f.tx, f.signOutMeta(), u, iam.DoubtOfCenter)
+	} else {
+		liftSuspension(f.tx, f.signOutMeta(), u, iam.DoubtOfCenter)
+	}
+}

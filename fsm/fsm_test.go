@@ -82,7 +82,7 @@ func TestImpossibleRowsStopTheNode(t *testing.T) {
 	entry := func(cmd Command) *raft.Log {
 		return raw(m.index+1, envelope{
 			Format:     envelopeFormat,
-			Kind:       cmd.Kind(),
+			Kind:       KindOf(cmd),
 			MinVersion: 1,
 			At:         epoch,
 			Payload:    store.Encode(cmd),

@@ -57,8 +57,8 @@ func FuzzDecodeCommand(f *testing.F) {
 		if err != nil || cmd.Validate() != nil {
 			return
 		}
-		if cmd.Kind() != e.Kind {
-			t.Fatalf("an entry of kind %d became a command of kind %d", e.Kind, cmd.Kind())
+		if KindOf(cmd) != e.Kind {
+			t.Fatalf("an entry of kind %d became a command of kind %d", e.Kind, KindOf(cmd))
 		}
 
 		again, err := Encode(e.Origin, e.At, cmd)

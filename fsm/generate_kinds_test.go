@@ -76,10 +76,10 @@ func drawCommand(t *rapid.T, h *hints, previous Command) Command {
 	}
 
 	if previous != nil && between(t, "sequel", 0, 3) == 3 {
-		if previous.Kind() == kindRotateSession { // as from two tabs
+		if KindOf(previous) == kindRotateSession { // as from two tabs
 			return previous
 		}
-		if kind, has := sequels[previous.Kind()]; has {
+		if kind, has := sequels[KindOf(previous)]; has {
 			return generators[kind](t, h)
 		}
 	}
@@ -97,7 +97,7 @@ func TestEveryKindIsGenerated(t *testing.T) {
 		if generators[kind] == nil {
 			t.Errorf("kind %d, %T, has no generator", kind, registered.build())
 		}
-		if got := registered.build().Kind(); got != kind {
+		if got := KindOf(registered.build()); got != kind {
 			t.Errorf("%T is registered as kind %d and says it is %d", registered.build(), kind, got)
 		}
 	}

@@ -243,7 +243,7 @@ func TestOrganizationsStayApart(t *testing.T) {
 			origin := one(rt, "agent", []Origin{byAdministrator, byDirectory, byProvider})
 			refusal := m.ask(origin, cmd).Refusal
 			rt.Logf("%T %+v by %+v: %v", cmd, cmd, origin, refusal)
-			accepted[cmd.Kind()] = accepted[cmd.Kind()] || refusal == nil
+			accepted[KindOf(cmd)] = accepted[KindOf(cmd)] || refusal == nil
 
 			m.view(func(r *store.Reader) {
 				if !slices.Equal(outside, outsideOfAcme(r)) {

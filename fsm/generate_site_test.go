@@ -237,7 +237,7 @@ func TestSitesHold(t *testing.T) {
 				before:   s.after,
 				after:    m.dump(),
 				now:      m.now,
-				kind:     s.cmd.Kind(),
+				kind:     KindOf(s.cmd),
 				cmd:      s.cmd,
 				response: answers[i].(Response),
 			}

@@ -20,10 +20,7 @@ type PutGroup struct {
 	Posix iam.PosixChoice `cbor:"600,keyasint,omitzero"`
 }
 
-// Kind implements Command.
-func (*PutGroup) Kind() Kind { return kindPutGroup }
-
-// Revokes implements Command. A new group takes nothing away.
+// Revokes implements sometimesRevoking. A new group takes nothing away.
 func (c *PutGroup) Revokes() bool { return c.IfVersion != 0 }
 
 func (c *PutGroup) event() Event { return Event{"group.saved", c.Group.ID.String()} }
@@ -168,12 +165,6 @@ type DeleteGroup struct {
 	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
-// Kind implements Command.
-func (*DeleteGroup) Kind() Kind { return kindDeleteGroup }
-
-// Revokes implements Command.
-func (*DeleteGroup) Revokes() bool { return true }
-
 func (c *DeleteGroup) event() Event { return Event{"group.deleted", c.ID.String()} }
 
 // Validate implements Command.
@@ -251,12 +242,6 @@ type MembersOutcome struct {
 	Done    int `cbor:"3,keyasint,omitempty"`   // how many users were processed: Add first, then Remove
 	Updated int `cbor:"360,keyasint,omitempty"` // members whose end has changed
 }
-
-// Kind implements Command.
-func (*ChangeMembers) Kind() Kind { return kindChangeMembers }
-
-// Revokes implements Command. Joining takes something away too: a role of the group may require a second factor.
-func (*ChangeMembers) Revokes() bool { return true }
 
 func (c *ChangeMembers) event() Event { return Event{"group.members_changed", c.Group.String()} }
 

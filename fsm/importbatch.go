@@ -185,13 +185,6 @@ type ImportNote struct {
 	Rule    iam.Rule       `cbor:"6,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*ImportBatch) Kind() Kind { return kindImportBatch }
-
-// Revokes implements Command. Most batches revoke nothing, and waiting for all nodes after each would slow large imports greatly. A batch
-// that does revoke access sets ImportOutcome.Revoked.
-func (*ImportBatch) Revokes() bool { return false }
-
 func (c *ImportBatch) event() Event {
 	if c.isSignOfLife() {
 		return Event{}
@@ -516,12 +509,6 @@ func (b *importing) rolesNamed(names []string) (found []iam.ID, all bool) {
 type ForgetImport struct {
 	Source string `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*ForgetImport) Kind() Kind { return kindForgetImport }
-
-// Revokes implements Command.
-func (*ForgetImport) Revokes() bool { return false }
 
 func (c *ForgetImport) event() Event { return Event{"import.forgotten", c.Source} }
 

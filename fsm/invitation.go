@@ -18,12 +18,6 @@ type CreateInvitation struct {
 	Seconds    int64          `cbor:"2,keyasint"` // how long the invitation can be used
 }
 
-// Kind implements Command.
-func (*CreateInvitation) Kind() Kind { return kindCreateInvitation }
-
-// Revokes implements Command.
-func (*CreateInvitation) Revokes() bool { return false }
-
 func (c *CreateInvitation) event() Event {
 	return Event{"invitation.created", c.Invitation.ID.String()}
 }
@@ -100,12 +94,6 @@ type RevokeInvitation struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*RevokeInvitation) Kind() Kind { return kindRevokeInvitation }
-
-// Revokes implements Command. An invitation is used through the log, so no node can accept it afterwards.
-func (*RevokeInvitation) Revokes() bool { return false }
-
 func (c *RevokeInvitation) event() Event { return Event{"invitation.revoked", c.ID.String()} }
 
 // Validate implements Command.
@@ -135,10 +123,7 @@ type Newcomer struct {
 	Locale       string `cbor:"1680,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*AcceptInvitation) Kind() Kind { return kindAcceptInvitation }
-
-// Revokes implements Command, as in ChangeMembers.
+// Revokes implements sometimesRevoking, as in ChangeMembers.
 func (c *AcceptInvitation) Revokes() bool { return c.Newcomer == nil }
 
 func (c *AcceptInvitation) event() Event {

@@ -253,7 +253,7 @@ func TestInvitationsAndRequestsHold(t *testing.T) {
 			}
 
 			if answers[i].(Response).Refusal == nil {
-				accepted[cmd.Kind()] = true
+				accepted[KindOf(cmd)] = true
 			} else if diff := changed(before, m.dump()); diff != "" {
 				rt.Fatalf("a refused %T changed the state: %s", cmd, diff)
 			}

@@ -17,10 +17,7 @@ type AddKey struct {
 	RevokeOthers bool `cbor:"2,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*AddKey) Kind() Kind { return kindAddKey }
-
-// Revokes implements Command.
+// Revokes implements sometimesRevoking.
 func (c *AddKey) Revokes() bool { return c.RevokeOthers }
 
 func (c *AddKey) event() Event {
@@ -89,12 +86,6 @@ type SealedKey struct {
 	Sealed []byte `cbor:"2,keyasint"`
 }
 
-// Kind implements Command.
-func (*ResealKeys) Kind() Kind { return kindResealKeys }
-
-// Revokes implements Command.
-func (*ResealKeys) Revokes() bool { return false }
-
 // EventKeysResealed is the audit entry that follows a change of the cluster secret.
 const EventKeysResealed = "key.resealed"
 
@@ -120,4 +111,28 @@ func (c *ResealKeys) apply(tx *store.Tx, _ Meta) (any, error) {
 		}
 	}
 	return n, nil
+}
+
+// PutDataKey stores a data key. Invariant: an existing key can only be resealed, and only if Was matches its current sealed form.
+type PutDataKey struct {
+	Key iam.DataKey `cbor:"1,keyasint"`
+	Was []byte      `cbor:"2,keyasint,omitempty"` // the sealed form that it replaces
+}
+
+func (*PutDataKey) event() Event { return Event{} }
+
+// Validate implements Command.
+func (c *PutDataKey) Validate() error {
+	if c.Key.Name == "" || len(c.Key.Name) > 64 || len(c.Key.Sealed) == 0 || len(c.Key.Sealed) > 1024+32*int(c.Key.Generation) {
+		return iam.Errorf(iam.InternalError, "A data encryption key needs a name and encrypted key material.")
+	}
+	return nil
+}
+
+func (c *PutDataKey) apply(tx *store.Tx, _ Meta) (any, error) {
+	if is, exists := tx.DataKey(c.Key.Name); exists && !equal(is.Sealed, c.Was) {
+		return nil, iam.Errorf(iam.Conflict, "Your request collided with another request that was changing Keystone's encryption keys. Try again.")
+	}
+	tx.PutDataKey(c.Key)
+	return nil, nil
 }

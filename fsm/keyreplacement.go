@@ -14,12 +14,6 @@ type BeginKeyReplacement struct {
 	StolenSecrets []string `cbor:"1,keyasint,omitempty"` // fingerprints
 }
 
-// Kind implements Command.
-func (*BeginKeyReplacement) Kind() Kind { return kindBeginKeyReplacement }
-
-// Revokes implements Command.
-func (*BeginKeyReplacement) Revokes() bool { return false }
-
 func (*BeginKeyReplacement) event() Event { return Event{"cluster.key_replacement_started", ""} }
 
 // Validate implements Command.
@@ -52,12 +46,6 @@ type InstallKeys struct {
 func (c *InstallKeys) revocation() *RevokeAll {
 	return &RevokeAll{Reason: "all keys were replaced", Key: c.SigningKey}
 }
-
-// Kind implements Command.
-func (*InstallKeys) Kind() Kind { return kindInstallKeys }
-
-// Revokes implements Command.
-func (*InstallKeys) Revokes() bool { return true }
 
 func (c *InstallKeys) event() Event { return c.revocation().event() }
 
@@ -117,12 +105,6 @@ type ResealedSecret struct {
 	Sealed []byte            `cbor:"3,keyasint"`
 }
 
-// Kind implements Command.
-func (*ResealSecrets) Kind() Kind { return kindResealSecrets }
-
-// Revokes implements Command.
-func (*ResealSecrets) Revokes() bool { return false }
-
 func (*ResealSecrets) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -149,12 +131,6 @@ type EndKeyReplacement struct {
 	Run    uint64 `cbor:"1,keyasint"`
 	Cancel bool   `cbor:"2,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*EndKeyReplacement) Kind() Kind { return kindEndKeyReplacement }
-
-// Revokes implements Command.
-func (*EndKeyReplacement) Revokes() bool { return false }
 
 func (c *EndKeyReplacement) event() Event {
 	if c.Cancel {
@@ -210,12 +186,6 @@ type WithdrawKey struct {
 	ID   string  `cbor:"1,keyasint"`
 	Next iam.Key `cbor:"2,keyasint"` // the new signing key, if no other key can take over
 }
-
-// Kind implements Command.
-func (*WithdrawKey) Kind() Kind { return kindWithdrawKey }
-
-// Revokes implements Command.
-func (*WithdrawKey) Revokes() bool { return true }
 
 func (c *WithdrawKey) event() Event { return Event{"key.withdrawn", c.ID} }
 

@@ -16,12 +16,6 @@ type RememberDevice struct {
 	Browser iam.ID          `cbor:"2,keyasint"` // the browser session
 }
 
-// Kind implements Command.
-func (*RememberDevice) Kind() Kind { return kindRememberDevice }
-
-// Revokes implements Command.
-func (*RememberDevice) Revokes() bool { return false }
-
 func (c *RememberDevice) event() Event { return Event{"device.remembered", c.Device.User.String()} }
 
 // Validate implements Command.
@@ -64,12 +58,6 @@ type ForgetDevices struct {
 	// second factor on the device end.
 	Caller iam.ID `cbor:"3,keyasint,omitzero"`
 }
-
-// Kind implements Command.
-func (*ForgetDevices) Kind() Kind { return kindForgetDevices }
-
-// Revokes implements Command.
-func (*ForgetDevices) Revokes() bool { return true }
 
 func (c *ForgetDevices) event() Event { return Event{"device.forgotten", c.User.String()} }
 

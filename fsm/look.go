@@ -10,12 +10,6 @@ type PutLook struct {
 	Look iam.Look `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*PutLook) Kind() Kind { return kindPutLook }
-
-// Revokes implements Command.
-func (*PutLook) Revokes() bool { return false }
-
 func (c *PutLook) event() Event {
 	if c.Look.Client.IsZero() {
 		return Event{"look.changed", ""}

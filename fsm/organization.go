@@ -19,10 +19,7 @@ type PutOrganization struct {
 	IfVersion    uint64           `cbor:"3,keyasint,omitempty"` // 0 for a new organization
 }
 
-// Kind implements Command.
-func (*PutOrganization) Kind() Kind { return kindPutOrganization }
-
-// Revokes implements Command. A new organization takes nothing away.
+// Revokes implements sometimesRevoking. A new organization takes nothing away.
 func (c *PutOrganization) Revokes() bool { return c.IfVersion != 0 }
 
 func (c *PutOrganization) event() Event {
@@ -266,12 +263,6 @@ type ContinueOrganizationSignOut struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*ContinueOrganizationSignOut) Kind() Kind { return kindContinueOrganizationSignOut }
-
-// Revokes implements Command.
-func (*ContinueOrganizationSignOut) Revokes() bool { return true }
-
 func (*ContinueOrganizationSignOut) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -331,12 +322,6 @@ type DeleteOrganization struct {
 
 // maxDeletedGroups bounds the groups that one DeleteOrganization removes.
 const maxDeletedGroups = 100
-
-// Kind implements Command.
-func (*DeleteOrganization) Kind() Kind { return kindDeleteOrganization }
-
-// Revokes implements Command.
-func (*DeleteOrganization) Revokes() bool { return true }
 
 func (c *DeleteOrganization) event() Event { return Event{"organization.deleted", c.ID.String()} }
 

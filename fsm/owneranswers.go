@@ -42,10 +42,7 @@ const (
 	SessionsRefused                    // the person's sessions end, and their keys run to their limit
 )
 
-// Kind implements Command.
-func (*FollowProvider) Kind() Kind { return kindFollowProvider }
-
-// Revokes implements Command.
+// Revokes implements sometimesRevoking.
 func (c *FollowProvider) Revokes() bool {
 	return slices.ContainsFunc(c.Answers, func(a ProviderAnswer) bool { return a.Verdict != Confirmed })
 }

@@ -17,10 +17,7 @@ type ConfirmSignIn struct {
 	InDomains bool   `cbor:"3,keyasint,omitempty"` // the provider has the domain of Email
 }
 
-// Kind implements Command.
-func (*ConfirmSignIn) Kind() Kind { return kindConfirmSignIn }
-
-// Revokes implements Command. Only a new link or the proof of an address can end credentials.
+// Revokes implements sometimesRevoking. Only a new link or the proof of an address can end credentials.
 func (c *ConfirmSignIn) Revokes() bool { return c.Link.Automatic || c.Email != "" }
 
 // event is zero because apply writes entries for what changes. The sign-in has its own.
@@ -228,12 +225,6 @@ type InheritAccounts struct {
 	Provider iam.ID `cbor:"1,keyasint"`
 	After    iam.ID `cbor:"2,keyasint,omitzero"` // the last user who is done
 }
-
-// Kind implements Command.
-func (*InheritAccounts) Kind() Kind { return kindInheritAccounts }
-
-// Revokes implements Command. It suspends the people whose organization the provider has dropped.
-func (*InheritAccounts) Revokes() bool { return true }
 
 // event is zero because apply writes an entry for each account.
 func (*InheritAccounts) event() Event { return Event{} }

@@ -15,12 +15,6 @@ type NoteKeyWarnings struct {
 // MaxKeyWarnings bounds one NoteKeyWarnings.
 const MaxKeyWarnings = 100
 
-// Kind implements Command.
-func (*NoteKeyWarnings) Kind() Kind { return kindNoteKeyWarnings }
-
-// Revokes implements Command.
-func (*NoteKeyWarnings) Revokes() bool { return false }
-
 func (*NoteKeyWarnings) event() Event { return Event{} }
 
 // Validate implements Command.

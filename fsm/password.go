@@ -62,12 +62,6 @@ type ChangePassword struct {
 	KeepBrowser iam.ID `cbor:"4,keyasint,omitzero"`
 }
 
-// Kind implements Command.
-func (*ChangePassword) Kind() Kind { return kindChangePassword }
-
-// Revokes implements Command.
-func (*ChangePassword) Revokes() bool { return true }
-
 func (c *ChangePassword) event() Event { return Event{"password.changed", c.ID.String()} }
 
 // Validate implements Command.
@@ -106,12 +100,6 @@ type SetPassword struct {
 	New       NewPassword `cbor:"2,keyasint"`
 	IfVersion uint64      `cbor:"3,keyasint,omitempty"` // as in UpdateUser
 }
-
-// Kind implements Command.
-func (*SetPassword) Kind() Kind { return kindSetPassword }
-
-// Revokes implements Command.
-func (*SetPassword) Revokes() bool { return true }
 
 func (c *SetPassword) event() Event { return Event{"password.set", c.ID.String()} }
 
@@ -165,12 +153,6 @@ func (p NewPassword) setAndSignOut(tx *store.Tx, m Meta, u iam.User) (ended int)
 type NoteLostPassword struct {
 	User iam.ID `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*NoteLostPassword) Kind() Kind { return kindNoteLostPassword }
-
-// Revokes implements Command. The next reset may be planned on any node, which must know the mark by then.
-func (*NoteLostPassword) Revokes() bool { return true }
 
 func (c *NoteLostPassword) event() Event { return Event{"password.reported_lost", c.User.String()} }
 

@@ -21,12 +21,6 @@ type SetPosix struct {
 	IfVersion  uint64 `cbor:"5,keyasint,omitempty"` // of a user, as in UpdateUser
 }
 
-// Kind implements Command.
-func (*SetPosix) Kind() Kind { return kindSetPosix }
-
-// Revokes implements Command. The old name must no longer bind anywhere when the change is confirmed.
-func (*SetPosix) Revokes() bool { return true }
-
 // event is zero because apply writes an entry with what has changed.
 func (*SetPosix) event() Event { return Event{} }
 

@@ -11,12 +11,6 @@ import (
 // iam.PosixState says that some are pending. It has no value.
 type AssignPosix struct{}
 
-// Kind implements Command.
-func (*AssignPosix) Kind() Kind { return kindAssignPosix }
-
-// Revokes implements Command.
-func (*AssignPosix) Revokes() bool { return false }
-
 func (*AssignPosix) event() Event { return Event{} }
 
 // Validate implements Command.

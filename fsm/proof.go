@@ -276,3 +276,19 @@ func loggedIn(tx *store.Tx, m Meta, u iam.User, proofs []Proof) {
 
 	tx.PutUser(u)
 }
+
+// isSynced tells whether the passkey can be copied, as of this proof.
+func (p Proof) isSynced(f iam.Factor) bool {
+	if p.Synced != nil {
+		return *p.Synced
+	}
+	return f.Synced
+}
+
+// recordSync updates f.Synced from the proof, and writes an audit entry if it has changed.
+func (p Proof) recordSync(tx *store.Tx, m Meta, f *iam.Factor) {
+	if change := marked("synced", f.Synced, p.isSynced(*f)); change != nil {
+		f.Synced = !f.Synced
+		granted(tx, m, "factor.sync_changed", f.User.String(), append(change, f.ID.String()))
+	}
+}

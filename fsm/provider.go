@@ -17,12 +17,6 @@ type PutProvider struct {
 	IfVersion uint64       `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
-// Kind implements Command.
-func (*PutProvider) Kind() Kind { return kindPutProvider }
-
-// Revokes implements Command.
-func (*PutProvider) Revokes() bool { return true }
-
 func (c *PutProvider) event() Event { return Event{"provider.saved", c.Provider.ID.String()} }
 
 // Validate implements Command.
@@ -98,12 +92,6 @@ type DeleteProvider struct {
 // maxUnlinked bounds the links that one command removes.
 const maxUnlinked = 500
 
-// Kind implements Command.
-func (*DeleteProvider) Kind() Kind { return kindDeleteProvider }
-
-// Revokes implements Command.
-func (*DeleteProvider) Revokes() bool { return true }
-
 func (c *DeleteProvider) event() Event { return Event{"provider.deleted", c.ID.String()} }
 
 // Validate implements Command.
@@ -151,12 +139,6 @@ func noProvider() *iam.Error { return iam.NoSuch("provider") }
 type LinkIdentity struct {
 	Link iam.Link `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*LinkIdentity) Kind() Kind { return kindLinkIdentity }
-
-// Revokes implements Command.
-func (*LinkIdentity) Revokes() bool { return false }
 
 func (c *LinkIdentity) event() Event { return Event{"identity.linked", c.Link.User.String()} }
 
@@ -225,12 +207,6 @@ type UnlinkIdentity struct {
 	Provider iam.ID `cbor:"2,keyasint"`
 }
 
-// Kind implements Command.
-func (*UnlinkIdentity) Kind() Kind { return kindUnlinkIdentity }
-
-// Revokes implements Command.
-func (*UnlinkIdentity) Revokes() bool { return true }
-
 func (c *UnlinkIdentity) event() Event { return Event{"identity.unlinked", c.User.String()} }
 
 // Validate implements Command.
@@ -286,12 +262,6 @@ func removeLinks(tx *store.Tx, m Meta, u *iam.User) {
 type ContinueSignOut struct {
 	Provider iam.ID `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*ContinueSignOut) Kind() Kind { return kindContinueSignOut }
-
-// Revokes implements Command.
-func (*ContinueSignOut) Revokes() bool { return true }
 
 func (*ContinueSignOut) event() Event { return Event{} }
 

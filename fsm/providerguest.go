@@ -14,12 +14,6 @@ type ExcludeGuest struct {
 	Subject  string `cbor:"3,keyasint"`
 }
 
-// Kind implements Command.
-func (*ExcludeGuest) Kind() Kind { return kindExcludeGuest }
-
-// Revokes implements Command.
-func (*ExcludeGuest) Revokes() bool { return true }
-
 func (c *ExcludeGuest) event() Event { return Event{"identity.excluded", c.User.String()} }
 
 // Validate implements Command.

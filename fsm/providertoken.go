@@ -28,12 +28,6 @@ type TokenChange struct {
 	Delete    bool   `cbor:"6,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*ChangeProviderTokens) Kind() Kind { return kindChangeProviderTokens }
-
-// Revokes implements Command. FollowProvider suspends the people.
-func (*ChangeProviderTokens) Revokes() bool { return false }
-
 func (*ChangeProviderTokens) event() Event { return Event{} }
 
 // Validate implements Command.

@@ -15,12 +15,6 @@ type PutRole struct {
 	IfVersion uint64   `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
-// Kind implements Command.
-func (*PutRole) Kind() Kind { return kindPutRole }
-
-// Revokes implements Command. If the role loses a scope, permission checks must stop reporting it. Only new tokens reflect the change.
-func (*PutRole) Revokes() bool { return true }
-
 func (c *PutRole) event() Event { return Event{"role.saved", c.Role.ID.String()} }
 
 // Validate implements Command.
@@ -124,12 +118,6 @@ type DeleteRole struct {
 	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
 
-// Kind implements Command.
-func (*DeleteRole) Kind() Kind { return kindDeleteRole }
-
-// Revokes implements Command.
-func (*DeleteRole) Revokes() bool { return true }
-
 func (c *DeleteRole) event() Event { return Event{"role.deleted", c.ID.String()} }
 
 // Validate implements Command.
@@ -164,12 +152,6 @@ type PutScope struct {
 	Scope     iam.Scope `cbor:"1,keyasint"`
 	IfVersion uint64    `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
-
-// Kind implements Command.
-func (*PutScope) Kind() Kind { return kindPutScope }
-
-// Revokes implements Command.
-func (*PutScope) Revokes() bool { return false }
 
 func (c *PutScope) event() Event { return Event{"scope.saved", c.Scope.ID.String()} }
 
@@ -226,12 +208,6 @@ type DeleteScope struct {
 	ID        iam.ID `cbor:"1,keyasint"`
 	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
-
-// Kind implements Command.
-func (*DeleteScope) Kind() Kind { return kindDeleteScope }
-
-// Revokes implements Command.
-func (*DeleteScope) Revokes() bool { return true }
 
 func (c *DeleteScope) event() Event { return Event{"scope.deleted", c.ID.String()} }
 

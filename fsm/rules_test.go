@@ -479,7 +479,7 @@ func TestDenies(t *testing.T) {
 		kindContinueOrganizationSignOut: true,
 	}
 	for kind, registered := range registry {
-		if got := registered.build().Revokes(); got != denying[kind] {
+		if got := Revokes(registered.build()); got != denying[kind] {
 			t.Errorf("%T: Denies = %v", registered.build(), got)
 		}
 	}

@@ -15,10 +15,7 @@ type PutSAMLKey struct {
 	RevokeOthers bool `cbor:"930,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*PutSAMLKey) Kind() Kind { return kindPutSAMLKey }
-
-// Revokes implements Command.
+// Revokes implements sometimesRevoking.
 func (c *PutSAMLKey) Revokes() bool { return c.RevokeOthers }
 
 func (c *PutSAMLKey) event() Event { return Event{"saml_key.saved", c.Key.ID.String()} }

@@ -26,12 +26,6 @@ type StartSession struct {
 	Proofs []Proof `cbor:"4,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*StartSession) Kind() Kind { return kindStartSession }
-
-// Revokes implements Command.
-func (*StartSession) Revokes() bool { return false }
-
 func (c *StartSession) event() Event { return Event{"session.started", c.Session.UserID.String()} }
 
 // Validate implements Command.
@@ -144,12 +138,6 @@ type Rotation struct {
 	// Limited means that the session has used up its limit. Nothing has changed, and the presented token stays valid.
 	Limited bool `cbor:"1560,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*RotateSession) Kind() Kind { return kindRotateSession }
-
-// Revokes implements Command. Only the outcome shows whether a rotation ended the session.
-func (*RotateSession) Revokes() bool { return false }
 
 func (c *RotateSession) event() Event { return Event{"session.refreshed", c.ID.String()} }
 
@@ -280,12 +268,6 @@ type EndSessions struct {
 	Family []byte `cbor:"4,keyasint,omitempty"`
 	Client string `cbor:"5,keyasint,omitempty"` // through which client it was opened; "" = any
 }
-
-// Kind implements Command.
-func (*EndSessions) Kind() Kind { return kindEndSessions }
-
-// Revokes implements Command.
-func (*EndSessions) Revokes() bool { return true }
 
 func (c *EndSessions) event() Event {
 	if c.User.IsZero() {

@@ -25,12 +25,6 @@ type Redemption struct {
 	Killed  bool        `cbor:"2,keyasint,omitempty"` // the code was used before, and its session has ended
 }
 
-// Kind implements Command.
-func (*RedeemCode) Kind() Kind { return kindRedeemCode }
-
-// Revokes implements Command. Only the outcome says whether a session ended.
-func (*RedeemCode) Revokes() bool { return false }
-
 func (c *RedeemCode) event() Event { return Event{"session.started", c.Session.UserID.String()} }
 
 // Validate implements Command.
@@ -87,12 +81,6 @@ type StartDevice struct {
 	Request iam.DeviceRequest `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*StartDevice) Kind() Kind { return kindStartDevice }
-
-// Revokes implements Command.
-func (*StartDevice) Revokes() bool { return false }
-
 // event is zero because anybody can start a device request, and could flood the audit log. AnswerDevice is audited instead.
 func (c *StartDevice) event() Event { return Event{} }
 
@@ -139,12 +127,6 @@ type AnswerDevice struct {
 	Scope   []string `cbor:"5,keyasint,omitempty"` // the requested scopes that the user has allowed
 }
 
-// Kind implements Command.
-func (*AnswerDevice) Kind() Kind { return kindAnswerDevice }
-
-// Revokes implements Command.
-func (*AnswerDevice) Revokes() bool { return false }
-
 func (c *AnswerDevice) event() Event {
 	if c.Allow {
 		return Event{"device.allowed", c.User.String()}
@@ -186,12 +168,6 @@ type OpenConsole struct {
 	// Again says that the console was already open, as far as the node knew. The command then writes no audit entry.
 	Again bool `cbor:"3,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*OpenConsole) Kind() Kind { return kindOpenConsole }
-
-// Revokes implements Command.
-func (*OpenConsole) Revokes() bool { return false }
 
 func (c *OpenConsole) event() Event {
 	if c.Again {
@@ -261,12 +237,6 @@ type UseProxySession struct {
 	// That activity may also be on Keystone's pages. It prolongs only the browser session.
 	SharedBrowser iam.ID `cbor:"1840,keyasint,omitzero"`
 }
-
-// Kind implements Command.
-func (*UseProxySession) Kind() Kind { return kindUseProxySession }
-
-// Revokes implements Command.
-func (*UseProxySession) Revokes() bool { return false }
 
 func (*UseProxySession) event() Event { return Event{} }
 

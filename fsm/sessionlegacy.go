@@ -18,12 +18,6 @@ type RedeemLegacy struct {
 	Session   iam.Session `cbor:"3,keyasint"`
 }
 
-// Kind implements Command.
-func (*RedeemLegacy) Kind() Kind { return kindRedeemLegacy }
-
-// Revokes implements Command.
-func (*RedeemLegacy) Revokes() bool { return false }
-
 func (c *RedeemLegacy) event() Event { return Event{"session.redeemed", c.Session.UserID.String()} }
 
 // Validate implements Command.
@@ -88,12 +82,6 @@ type EndLegacy struct {
 	// access token does not identify it, so all of them are revoked.
 	Jti string `cbor:"3,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*EndLegacy) Kind() Kind { return kindEndLegacy }
-
-// Revokes implements Command.
-func (*EndLegacy) Revokes() bool { return true }
 
 func (c *EndLegacy) event() Event { return Event{"session.ended", c.User.String()} }
 

@@ -62,12 +62,6 @@ type SettleNotices struct {
 	Later []iam.LogoutNotice `cbor:"2,keyasint,omitempty"` // with the next time and the number of tries
 }
 
-// Kind implements Command.
-func (*SettleNotices) Kind() Kind { return kindSettleNotices }
-
-// Revokes implements Command.
-func (*SettleNotices) Revokes() bool { return false }
-
 func (*SettleNotices) event() Event { return Event{} }
 
 // Validate implements Command.

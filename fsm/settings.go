@@ -16,10 +16,7 @@ type ChangeSettings struct {
 	Names    string       `cbor:"3,keyasint,omitempty"` // the names of the changed settings, for the audit log
 }
 
-// Kind implements Command.
-func (*ChangeSettings) Kind() Kind { return kindChangeSettings }
-
-// Revokes implements Command. Only apply can tell whether a ban on "keystone login" is new, so every ban counts.
+// Revokes implements sometimesRevoking. Only apply can tell whether a ban on "keystone login" is new, so every ban counts.
 func (c *ChangeSettings) Revokes() bool { return c.Settings.NoCommandLineLogin }
 
 func (c *ChangeSettings) event() Event { return Event{"settings.changed", c.Names} }

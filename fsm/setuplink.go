@@ -22,12 +22,6 @@ type IssueSetupLink struct {
 	CodeDigest []byte `cbor:"410,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*IssueSetupLink) Kind() Kind { return kindIssueSetupLink }
-
-// Revokes implements Command.
-func (*IssueSetupLink) Revokes() bool { return false }
-
 func (c *IssueSetupLink) event() Event { return Event{"setup_link.created", c.User.String()} }
 
 // Validate implements Command.
@@ -92,12 +86,6 @@ type RevokeSetupLink struct {
 	User iam.ID `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*RevokeSetupLink) Kind() Kind { return kindRevokeSetupLink }
-
-// Revokes implements Command. Redeeming a link goes through the log, so no node can accept it afterwards.
-func (*RevokeSetupLink) Revokes() bool { return false }
-
 func (c *RevokeSetupLink) event() Event { return Event{"setup_link.revoked", c.User.String()} }
 
 // Validate implements Command.
@@ -118,12 +106,6 @@ type RedeemSetupLink struct {
 	// Locale is the language in which the person used the link. It becomes the account's locale if that is empty.
 	Locale string `cbor:"1680,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*RedeemSetupLink) Kind() Kind { return kindRedeemSetupLink }
-
-// Revokes implements Command.
-func (*RedeemSetupLink) Revokes() bool { return true }
 
 func (c *RedeemSetupLink) event() Event {
 	if c.Passkey != nil {

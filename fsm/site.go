@@ -20,13 +20,6 @@ type PutSite struct {
 	Resume    bool     `cbor:"3,keyasint,omitempty"` // resumes the site's feeds after a restore
 }
 
-// Kind implements Command.
-func (*PutSite) Kind() Kind { return kindPutSite }
-
-// Revokes implements Command. Afterwards, no node may enroll a passkey that comes from the site's address (see
-// store.Reader.IsHostOfSite), or send the site an earlier selection.
-func (*PutSite) Revokes() bool { return true }
-
 func (c *PutSite) event() Event {
 	switch {
 	case c.IfVersion == 0:
@@ -101,12 +94,6 @@ type RetireSite struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*RetireSite) Kind() Kind { return kindRetireSite }
-
-// Revokes implements Command.
-func (*RetireSite) Revokes() bool { return true }
-
 func (c *RetireSite) event() Event { return Event{"site.retired", c.ID.String()} }
 
 // Validate implements Command.
@@ -131,12 +118,6 @@ func NoSite() *iam.Error { return iam.NoSuch("site") }
 type PutFeedSource struct {
 	Source iam.FeedSource `cbor:"1,keyasint"` // its Version is that of the row which it replaces
 }
-
-// Kind implements Command.
-func (*PutFeedSource) Kind() Kind { return kindPutFeedSource }
-
-// Revokes implements Command.
-func (*PutFeedSource) Revokes() bool { return false }
 
 func (*PutFeedSource) event() Event { return Event{"site.feed_key_added", ""} }
 

@@ -16,12 +16,6 @@ type DisableSiteAccount struct {
 	Lift    bool   `cbor:"3,keyasint,omitempty"` // the site may enable the account again
 }
 
-// Kind implements Command.
-func (*DisableSiteAccount) Kind() Kind { return kindDisableSiteAccount }
-
-// Revokes implements Command. No node may send an earlier feed afterwards.
-func (*DisableSiteAccount) Revokes() bool { return true }
-
 // event is zero because apply writes an entry that names the account.
 func (*DisableSiteAccount) event() Event { return Event{} }
 

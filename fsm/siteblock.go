@@ -24,12 +24,6 @@ type BlockUser struct {
 	FalseAlarm bool `cbor:"200,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*BlockUser) Kind() Kind { return kindBlockUser }
-
-// Revokes implements Command.
-func (*BlockUser) Revokes() bool { return true }
-
 func (c *BlockUser) event() Event {
 	if c.Lift {
 		return Event{"user.unblocked", c.User.String()}
@@ -93,12 +87,6 @@ type IssueFactorCode struct {
 	User   iam.ID `cbor:"1,keyasint"`
 	Digest []byte `cbor:"2,keyasint"`
 }
-
-// Kind implements Command.
-func (*IssueFactorCode) Kind() Kind { return kindIssueFactorCode }
-
-// Revokes implements Command.
-func (*IssueFactorCode) Revokes() bool { return false }
 
 func (c *IssueFactorCode) event() Event { return Event{"factor.setup_code_created", c.User.String()} }
 
@@ -240,12 +228,6 @@ type RestoreBlocks struct {
 	Last     bool               `cbor:"2,keyasint,omitempty"` // no further command has blocks of this report
 }
 
-// Kind implements Command.
-func (*RestoreBlocks) Kind() Kind { return kindRestoreBlocks }
-
-// Revokes implements Command.
-func (*RestoreBlocks) Revokes() bool { return true }
-
 // event is zero because apply writes an entry for each block.
 func (*RestoreBlocks) event() Event { return Event{} }
 
@@ -302,12 +284,6 @@ const MaxReviewed = 500
 type EndSiteReview struct {
 	Users []iam.ID `cbor:"1,keyasint,omitempty"` // empty means everybody
 }
-
-// Kind implements Command.
-func (*EndSiteReview) Kind() Kind { return kindEndSiteReview }
-
-// Revokes implements Command.
-func (*EndSiteReview) Revokes() bool { return false }
 
 // event is zero because apply writes an entry for each person.
 func (*EndSiteReview) event() Event { return Event{} }

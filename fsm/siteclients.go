@@ -21,12 +21,6 @@ type NoteSentKeys struct {
 	AtSite [][]byte `cbor:"3,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*NoteSentKeys) Kind() Kind { return kindNoteSentKeys }
-
-// Revokes implements Command.
-func (*NoteSentKeys) Revokes() bool { return true }
-
 // event is zero because apply writes the entry, and only if something changes.
 func (*NoteSentKeys) event() Event { return Event{} }
 
@@ -62,12 +56,6 @@ type TakeClientFromSite struct {
 	Keys      bool     `cbor:"2,keyasint,omitempty"` // its keys, certificates and workload identity
 	Addresses []string `cbor:"3,keyasint,omitempty"` // redirect and logout URIs and web origins
 }
-
-// Kind implements Command.
-func (*TakeClientFromSite) Kind() Kind { return kindTakeClientFromSite }
-
-// Revokes implements Command.
-func (*TakeClientFromSite) Revokes() bool { return true }
 
 // event is zero because apply writes the entry, which names the client.
 func (*TakeClientFromSite) event() Event { return Event{} }

@@ -150,12 +150,6 @@ type EndSiteCredentials struct {
 	Only iam.CredentialType `cbor:"1192,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*EndSiteCredentials) Kind() Kind { return kindEndSiteCredentials }
-
-// Revokes implements Command.
-func (*EndSiteCredentials) Revokes() bool { return true }
-
 func (c *EndSiteCredentials) event() Event {
 	return Event{"user.site_credentials_ended", c.User.String()}
 }

@@ -23,12 +23,6 @@ type NoteDirectoryAnswer struct {
 	Unused bool `cbor:"6,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*NoteDirectoryAnswer) Kind() Kind { return kindNoteDirectoryAnswer }
-
-// Revokes implements Command. It ends access only at sites, whose feeds are built from a strict read.
-func (*NoteDirectoryAnswer) Revokes() bool { return false }
-
 // event is zero because apply writes entries for what changes.
 func (*NoteDirectoryAnswer) event() Event { return Event{} }
 
@@ -125,12 +119,6 @@ type ChoosePasswordForSites struct {
 	Hash   string `cbor:"2,keyasint"`
 	Caller iam.ID `cbor:"3,keyasint,omitzero"` // the session or browser session that asks for it
 }
-
-// Kind implements Command.
-func (*ChoosePasswordForSites) Kind() Kind { return kindChoosePasswordForSites }
-
-// Revokes implements Command.
-func (*ChoosePasswordForSites) Revokes() bool { return true }
 
 func (c *ChoosePasswordForSites) event() Event {
 	return Event{"password.chosen_for_sites", c.User.String()}

@@ -14,12 +14,6 @@ type PutSiteProfile struct {
 	IfVersion uint64          `cbor:"2,keyasint,omitempty"` // as in UpdateUser; 0 for a new one
 }
 
-// Kind implements Command.
-func (*PutSiteProfile) Kind() Kind { return kindPutSiteProfile }
-
-// Revokes implements Command. No node may send a site the earlier selection afterwards.
-func (*PutSiteProfile) Revokes() bool { return true }
-
 func (c *PutSiteProfile) event() Event {
 	if c.IfVersion == 0 {
 		return Event{"site_profile.created", c.Profile.Name}
@@ -64,12 +58,6 @@ type DeleteSiteProfile struct {
 	Name      string `cbor:"2,keyasint"` // for the audit log
 	IfVersion uint64 `cbor:"3,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*DeleteSiteProfile) Kind() Kind { return kindDeleteSiteProfile }
-
-// Revokes implements Command.
-func (*DeleteSiteProfile) Revokes() bool { return false }
 
 func (c *DeleteSiteProfile) event() Event { return Event{"site_profile.deleted", c.Name} }
 

@@ -28,12 +28,6 @@ type RecordFeed struct {
 	File       bool         `cbor:"8,keyasint,omitempty"` // the feed is exported as a file, which is audited
 }
 
-// Kind implements Command.
-func (*RecordFeed) Kind() Kind { return kindRecordFeed }
-
-// Revokes implements Command.
-func (*RecordFeed) Revokes() bool { return false }
-
 func (c *RecordFeed) event() Event {
 	if c.File {
 		return Event{"site.feed_created", c.Site.String()}
@@ -123,12 +117,6 @@ type RecordSiteReport struct {
 	// Protected comes with a Report, and replaces the site's iam.SiteProtection.
 	Protected []iam.ID `cbor:"760,keyasint,omitempty"`
 }
-
-// Kind implements Command.
-func (*RecordSiteReport) Kind() Kind { return kindRecordSiteReport }
-
-// Revokes implements Command.
-func (*RecordSiteReport) Revokes() bool { return false }
 
 func (c *RecordSiteReport) event() Event {
 	if c.File {

@@ -19,10 +19,7 @@ type PutSSHAuthority struct {
 	Was iam.ID `cbor:"2,keyasint,omitzero"`
 }
 
-// Kind implements Command.
-func (*PutSSHAuthority) Kind() Kind { return kindPutSSHAuthority }
-
-// Revokes implements Command.
+// Revokes implements sometimesRevoking.
 func (c *PutSSHAuthority) Revokes() bool { return !c.Was.IsZero() }
 
 func (c *PutSSHAuthority) event() Event {
@@ -70,12 +67,6 @@ type IssueSSHCertificate struct {
 	Authority   iam.ID `cbor:"4,keyasint"` // the authority that the proposer will sign with
 	Fingerprint string `cbor:"5,keyasint"` // of the public key that the proposer will sign
 }
-
-// Kind implements Command.
-func (*IssueSSHCertificate) Kind() Kind { return kindIssueSSHCertificate }
-
-// Revokes implements Command.
-func (*IssueSSHCertificate) Revokes() bool { return false }
 
 // event is zero because apply writes an entry that names the client and the serial number.
 func (*IssueSSHCertificate) event() Event { return Event{} }
@@ -191,12 +182,6 @@ type AddSSHKey struct {
 	Caller iam.ID     `cbor:"2,keyasint"` // the session or browser session in which the person adds it
 }
 
-// Kind implements Command.
-func (*AddSSHKey) Kind() Kind { return kindAddSSHKey }
-
-// Revokes implements Command.
-func (*AddSSHKey) Revokes() bool { return false }
-
 // event is zero because apply writes an entry with the key's fingerprint.
 func (*AddSSHKey) event() Event { return Event{} }
 
@@ -268,12 +253,6 @@ type RemoveSSHKey struct {
 	User iam.ID `cbor:"1,keyasint"`
 	ID   iam.ID `cbor:"2,keyasint"`
 }
-
-// Kind implements Command.
-func (*RemoveSSHKey) Kind() Kind { return kindRemoveSSHKey }
-
-// Revokes implements Command.
-func (*RemoveSSHKey) Revokes() bool { return true }
 
 // event is zero because apply writes an entry with the key's fingerprint.
 func (*RemoveSSHKey) event() Event { return Event{} }

@@ -19,12 +19,6 @@ type PutStream struct {
 	Replaced [][]byte `cbor:"195,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*PutStream) Kind() Kind { return kindPutStream }
-
-// Revokes implements Command.
-func (*PutStream) Revokes() bool { return false }
-
 func (c *PutStream) event() Event {
 	if c.Replay {
 		return Event{"stream.replayed", c.Stream.ID.String()}
@@ -130,12 +124,6 @@ type MoveStream struct {
 	Sites *[]iam.SiteCursor `cbor:"470,keyasint,omitzero"`
 }
 
-// Kind implements Command.
-func (*MoveStream) Kind() Kind { return kindMoveStream }
-
-// Revokes implements Command.
-func (*MoveStream) Revokes() bool { return false }
-
 func (*MoveStream) event() Event { return Event{} }
 
 // Validate implements Command.
@@ -179,12 +167,6 @@ func (c *MoveStream) apply(tx *store.Tx, _ Meta) (any, error) {
 type DeleteStream struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*DeleteStream) Kind() Kind { return kindDeleteStream }
-
-// Revokes implements Command.
-func (*DeleteStream) Revokes() bool { return false }
 
 func (c *DeleteStream) event() Event { return Event{"stream.deleted", c.ID.String()} }
 

@@ -20,12 +20,6 @@ type ListUndoneChanges struct {
 	Changes []iam.UndoneChange `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*ListUndoneChanges) Kind() Kind { return kindListUndoneChanges }
-
-// Revokes implements Command.
-func (*ListUndoneChanges) Revokes() bool { return true }
-
 // event is zero because apply writes an entry for each change.
 func (*ListUndoneChanges) event() Event { return Event{} }
 
@@ -141,12 +135,6 @@ type SettleUndoneChanges struct {
 	Confirm bool     `cbor:"2,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*SettleUndoneChanges) Kind() Kind { return kindSettleUndoneChanges }
-
-// Revokes implements Command.
-func (*SettleUndoneChanges) Revokes() bool { return true }
-
 // event is zero because apply writes an entry for each change.
 func (*SettleUndoneChanges) event() Event { return Event{} }
 
@@ -247,5 +235,5 @@ func forgetUndoneChanges(tx *store.Tx, changes []store.Change) {
 // followsRestore tells whether a command may change the fed rows of a site, because it only keeps away access that the
 // site has seen taken.
 func followsRestore(cmd Command) bool {
-	return cmd.Kind() == kindListUndoneChanges || cmd.Kind() == kindSettleUndoneChanges
+	return KindOf(cmd) == kindListUndoneChanges || KindOf(cmd) == kindSettleUndoneChanges
 }

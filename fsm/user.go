@@ -17,12 +17,6 @@ type CreateUser struct {
 	Source iam.MembershipSource `cbor:"360,keyasint,omitempty"` // of the roles and groups; 0: an administrator
 }
 
-// Kind implements Command.
-func (*CreateUser) Kind() Kind { return kindCreateUser }
-
-// Revokes implements Command.
-func (*CreateUser) Revokes() bool { return false }
-
 func (c *CreateUser) event() Event { return Event{"user.created", c.User.ID.String()} }
 
 // Validate implements Command.
@@ -176,12 +170,6 @@ type UpdateUser struct {
 	Confirms bool `cbor:"270,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*UpdateUser) Kind() Kind { return kindUpdateUser }
-
-// Revokes implements Command. Whether something is taken away is known only where it is applied.
-func (*UpdateUser) Revokes() bool { return true }
-
 func (c *UpdateUser) event() Event { return Event{"user.updated", c.User.ID.String()} }
 
 // Validate implements Command.
@@ -334,12 +322,6 @@ type DeleteUser struct {
 	ID        iam.ID `cbor:"1,keyasint"`
 	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
-
-// Kind implements Command.
-func (*DeleteUser) Kind() Kind { return kindDeleteUser }
-
-// Revokes implements Command.
-func (*DeleteUser) Revokes() bool { return true }
 
 func (c *DeleteUser) event() Event { return Event{"user.deleted", c.ID.String()} }
 

@@ -20,12 +20,6 @@ type SignOutExpired struct {
 	Feed bool `cbor:"910,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*SignOutExpired) Kind() Kind { return kindSignOutExpired }
-
-// Revokes implements Command.
-func (*SignOutExpired) Revokes() bool { return true }
-
 // event is zero because apply writes an entry for each account.
 func (*SignOutExpired) event() Event { return Event{} }
 
@@ -69,12 +63,6 @@ type DisableInactive struct {
 	User iam.ID `cbor:"1,keyasint"`
 }
 
-// Kind implements Command.
-func (*DisableInactive) Kind() Kind { return kindDisableInactive }
-
-// Revokes implements Command.
-func (*DisableInactive) Revokes() bool { return true }
-
 // event is zero because apply writes the entry, and only if something changes.
 func (*DisableInactive) event() Event { return Event{} }
 
@@ -111,12 +99,6 @@ type OffboardUser struct {
 	ID        iam.ID `cbor:"1,keyasint"`
 	IfVersion uint64 `cbor:"2,keyasint,omitempty"` // as in UpdateUser
 }
-
-// Kind implements Command.
-func (*OffboardUser) Kind() Kind { return kindOffboardUser }
-
-// Revokes implements Command.
-func (*OffboardUser) Revokes() bool { return true }
 
 func (c *OffboardUser) event() Event { return Event{"user.offboarded", c.ID.String()} }
 
@@ -242,13 +224,4 @@ func wasJustSuspended(tx *store.Tx, m Meta, before *store.Reader, user iam.ID) b
 	old, _ := before.User(user)
 	u, _ := tx.User(user)
 	return !old.Suspended() && access.StatusOfAccount(u, m.At) == access.UserSuspended
-}
-
-// followSuspension suspends a fed user, or lifts that, as the center has. The caller writes u.
-func (f feeding) followSuspension(u *iam.User, row iam.FedUser) {
-	if row.Suspended {
-		suspend(f.tx, f.signOutMeta(), u, iam.DoubtOfCenter)
-	} else {
-		liftSuspension(f.tx, f.signOutMeta(), u, iam.DoubtOfCenter)
-	}
 }

@@ -19,10 +19,7 @@ type LockUser struct {
 	IfVersion uint64 `cbor:"3,keyasint,omitempty"`
 }
 
-// Kind implements Command.
-func (*LockUser) Kind() Kind { return kindLockUser }
-
-// Revokes implements Command.
+// Revokes implements sometimesRevoking.
 func (c *LockUser) Revokes() bool { return c.Until == iam.LockedByAdministrator }
 
 func (c *LockUser) event() Event {
@@ -73,12 +70,6 @@ func (c *LockUser) apply(tx *store.Tx, m Meta) (any, error) {
 type LockDownUser struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*LockDownUser) Kind() Kind { return kindLockDownUser }
-
-// Revokes implements Command.
-func (*LockDownUser) Revokes() bool { return true }
 
 func (c *LockDownUser) event() Event { return Event{"user.locked_down", c.ID.String()} }
 
@@ -134,12 +125,6 @@ func markSiteLockDown(tx *store.Tx, user iam.ID, at iam.Time) {
 type LockDownClient struct {
 	ID iam.ID `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*LockDownClient) Kind() Kind { return kindLockDownClient }
-
-// Revokes implements Command.
-func (*LockDownClient) Revokes() bool { return true }
 
 func (c *LockDownClient) event() Event { return Event{"client.locked_down", c.ID.String()} }
 

@@ -27,7 +27,7 @@ func Version() uint64 { return version }
 // Needs is the version that a node must have to apply the command.
 func Needs(cmd Command) uint64 {
 	least := uint64(OldestVersion)
-	if registered, exists := registry[cmd.Kind()]; exists {
+	if registered, exists := registry[KindOf(cmd)]; exists {
 		least = max(registered.version, registered.fields().versionOfFields(reflect.ValueOf(cmd)))
 	}
 	if c, ok := cmd.(newer); ok {
@@ -41,12 +41,6 @@ func Needs(cmd Command) uint64 {
 type Activate struct {
 	Version uint64 `cbor:"1,keyasint"`
 }
-
-// Kind implements Command.
-func (*Activate) Kind() Kind { return kindActivate }
-
-// Revokes implements Command.
-func (*Activate) Revokes() bool { return false }
 
 func (c *Activate) event() Event {
 	return Event{"cluster.version_activated", strconv.FormatUint(c.Version, 10)}

@@ -31,7 +31,7 @@ func TestFenceCost(t *testing.T) {
 			}
 
 			*into = append(*into, time.Since(start))
-			if (result.Receipt != nil) != cmd.Revokes() {
+			if (result.Receipt != nil) != fsm.Revokes(cmd) {
 				t.Errorf("%T: the receipt is %+v", cmd, result.Receipt)
 			}
 		}
