@@ -27,6 +27,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/manage/site"
 	"github.com/keystone-auth/keystone/internal/notify/streams"
 	"github.com/keystone-auth/keystone/internal/ops/doctor"
+	"github.com/keystone-auth/keystone/internal/ops/refusals"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 	"github.com/keystone-auth/keystone/internal/protocol/scim"
 	"github.com/keystone-auth/keystone/internal/protocol/sshca"
@@ -82,6 +83,8 @@ type Config struct {
 	Safekeeping  *admin.Safekeeping // nil: no record is kept
 	// ClusterListeners asks all nodes where they listen for LDAP and RADIUS. It may be nil.
 	ClusterListeners func(context.Context) api.ClusterListeners
+	// TokenRefusals searches the Refusals of all nodes. If it is nil, this node is the only one, and gets a new record.
+	TokenRefusals func(context.Context, api.RefusalQuery) api.TokenRefusals
 	// SetTime corrects the clocks of all machines. It may be nil.
 	SetTime func(context.Context, fsm.Origin, time.Time) (api.CorrectedTime, error)
 	// Compact makes all nodes erase deleted data from their files. It may be nil.
@@ -109,6 +112,13 @@ func New(c Config) *engine.Server {
 	if c.Attention == nil {
 		c.Attention = func(context.Context) api.Attention {
 			return api.Attention{Status: api.AttentionUnknown, Time: c.Now().Std()}
+		}
+	}
+
+	if c.TokenRefusals == nil {
+		c.Refusals = new(refusals.Record)
+		c.TokenRefusals = func(_ context.Context, q api.RefusalQuery) api.TokenRefusals {
+			return refusals.Merge(q, nil, []refusals.Report{c.Refusals.Find(c.Node, q)})
 		}
 	}
 
@@ -167,6 +177,7 @@ func (c Config) routes() []engine.Route {
 		SSH:               c.SSH,
 		DisconnectDevices: c.DisconnectDevices,
 		ClusterListeners:  c.ClusterListeners,
+		TokenRefusals:     c.TokenRefusals,
 		Compact:           c.Compact,
 		SetTime:           c.SetTime,
 		Backup:            c.Backup,

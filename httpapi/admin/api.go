@@ -70,6 +70,8 @@ type API struct {
 	Safekeeping  *Safekeeping // nil: no record is kept
 	// ClusterListeners asks all nodes where they listen for LDAP and RADIUS. It may be nil.
 	ClusterListeners func(context.Context) api.ClusterListeners
+	// TokenRefusals asks all nodes for the token checks that they have refused.
+	TokenRefusals func(context.Context, api.RefusalQuery) api.TokenRefusals
 	// SetTime corrects the clocks of all machines. It may be nil.
 	SetTime func(context.Context, fsm.Origin, time.Time) (api.CorrectedTime, error)
 	// Compact makes all nodes erase deleted data from their files. It may be nil.

@@ -9,7 +9,7 @@ import (
 )
 
 func (a *API) tokenExplainRoutes() []engine.Route {
-	return []engine.Route{{
+	return []engine.Route{a.tokenRefusalsRoute(), {
 		Method:         "POST",
 		Path:           "/tokens/explain",
 		Handle:         engine.Handle(a.explainToken),

@@ -101,6 +101,7 @@ func (x *Exchange) identify() error {
 
 	if err != nil {
 		x.tokenEnded = iam.CodeOf(err) == iam.InvalidToken && x.server.View.Keys().Genuine(string(value), x.Now)
+		x.noteBadBearer(value)
 		x.refuseForged(value)
 		return err
 	}

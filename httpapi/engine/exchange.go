@@ -14,6 +14,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
@@ -41,6 +42,12 @@ type Exchange struct {
 
 	receipts  *fsm.Receipts  // of revocations; nil unless Route.Revokes
 	diagnosis *iam.Diagnosis // created on first use
+
+	// These fields are for the record of token checks; see checkrecord.go.
+	failure   error
+	inactive  []inactiveToken
+	badBearer *api.RecordedCheck
+	paused    time.Duration // on purpose; see refuseForged
 
 	waiter     *wait.Caller       // nil until RequestContext needs it
 	admissions []quorum.Admission // what the request has counted toward rate limits
@@ -125,6 +132,7 @@ func (s *Server) serve(rt *Route, h handler) fasthttp.RequestHandler {
 		m.observe(status, took)
 		x.log(status, took)
 		x.countCheck()
+		x.recordCheck(took)
 	}
 }
 
@@ -132,8 +140,10 @@ func (s *Server) serve(rt *Route, h handler) fasthttp.RequestHandler {
 func (x *Exchange) call(h handler) {
 	defer func() {
 		if r := recover(); r != nil {
-			x.refuse(fmt.Errorf("panic: %v\n%s", r, debug.Stack()))
+			err := fmt.Errorf("panic: %v\n%s", r, debug.Stack())
+			x.refuse(err)
 			x.refused(nil)
+			x.failure = err
 		}
 	}()
 
@@ -244,7 +254,8 @@ func (x *Exchange) Current() bool { return x.server.current() }
 
 func (s *Server) current() bool { return s.Cluster.Current() }
 
-// log writes the request's log line. The line never contains the query, the body, or any header except the request ID.
+// log writes the request's log line. The line never contains the query, the body, or any header except the request ID
+// and the trace ID.
 func (x *Exchange) log(status int, took time.Duration) {
 	level := slog.LevelInfo
 	if x.Route.LogDebug && !x.failed() {
@@ -265,6 +276,9 @@ func (x *Exchange) log(status int, took time.Duration) {
 		slog.String("method", x.Method()), slog.String("endpoint", x.Route.Path), slog.Int("status", status),
 		slog.Duration("duration", took), slog.String("request_id", x.id))
 
+	if trace := traceID(x.HTTP.Request.Header.Peek("Traceparent")); trace != nil {
+		line.AddAttrs(slog.String("trace_id", string(trace)))
+	}
 	if ip := x.ip(); ip.IsValid() {
 		line.AddAttrs(slog.String("ip", ip.String()))
 	}

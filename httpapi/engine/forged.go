@@ -65,6 +65,7 @@ func (x *Exchange) refuseForged(token []byte) {
 		return
 	}
 
+	x.paused = wait
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 

@@ -32,6 +32,8 @@ const (
 	fieldAccept
 	fieldRequestID
 	fieldTraceparent
+	fieldRequestIDs
+	fieldTraceIDs
 	fieldConnection
 	fieldForwardedFor
 	fieldForwarded
@@ -65,6 +67,10 @@ func plainField(name []byte) int {
 		return fieldRequestID
 	case "traceparent":
 		return fieldTraceparent
+	case "keystone-request-ids":
+		return fieldRequestIDs
+	case "keystone-trace-ids":
+		return fieldTraceIDs
 	case "connection":
 		return fieldConnection
 	case "x-forwarded-for":

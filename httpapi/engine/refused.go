@@ -38,6 +38,7 @@ func (x *Exchange) refused(err error) {
 		err = x.diagnosis.Failure
 	}
 
+	x.failure = err
 	x.countSignIn(err)
 	if err == nil || x.server.Audit == nil {
 		return

@@ -20,6 +20,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/lease"
+	"github.com/keystone-auth/keystone/internal/ops/refusals"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
@@ -38,9 +39,11 @@ type Config struct {
 	View    *view.View
 	Store   *store.Store
 	Cluster Cluster
-	Audit   *audit.Log           // nil: refusals are not recorded
-	Limiter *quorum.Limiter      // nil: no limits
-	Limits  func() ratelimit.Set // returns the current limits
+	Audit   *audit.Log // nil: refusals are not recorded
+	// Refusals keeps the token checks that were refused or slow.
+	Refusals *refusals.Record
+	Limiter  *quorum.Limiter      // nil: no limits
+	Limits   func() ratelimit.Set // returns the current limits
 	// TrustedProxies are the only peers whose forwarding headers are used. If this list or one of the next two is nil, the
 	// cluster's setting applies.
 	TrustedProxies []netip.Prefix
@@ -113,6 +116,7 @@ type Server struct {
 	proxies       proxyWatch
 	pagePaths     []string
 	reconnects    *reconnectWatch
+	checkMetrics  *checkMetrics
 }
 
 // New creates a server for the routes. It does not start serving.
@@ -122,6 +126,7 @@ func New(c Config, routes []Route) *Server {
 	fasthttp.SetBodySizePoolLimit(maxReusedBuffer, maxReusedBuffer) // or each connection keeps its largest response buffer
 	s.life, s.end = context.WithCancel(context.Background())
 	s.metrics = newMetrics(c)
+	s.checkMetrics = newCheckMetrics(c.Registry)
 	s.reconnects = newReconnectWatch(c.Registry)
 	c.Registry.MustRegister(prometheus.NewGaugeFunc(
 		prometheus.GaugeOpts{

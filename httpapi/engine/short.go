@@ -41,8 +41,12 @@ type Plain struct {
 	AllowsOrigin bool   // a script of Origin may read the answer
 
 	view         *view.View
+	oauth        *oauth.Service
+	inactive     []inactiveToken
 	cookie       []byte
 	cookieParser fasthttp.RequestHeader
+
+	requestID []byte // a part of wire
 
 	wire   []byte // the whole response
 	date   []byte // the Date header line, cached for the Unix time in second
@@ -139,6 +143,7 @@ func (c *shortConn) answer(head *plainHead, body []byte) (answered bool, err err
 	p.setRequest(head, body)
 	p.Query.ParseBytes(head.query)
 	p.view = s.View
+	p.oauth = s.OAuth
 	p.Now = iam.Time(0).Add(reading.Day)
 	if !c.decide(head, p) {
 		return false, nil
@@ -156,7 +161,11 @@ func (c *shortConn) answer(head *plainHead, body []byte) (answered bool, err err
 	s.appendCORSHeaders(p)
 
 	p.render(head, c.secure, reading.Index, start)
-	head.route.metrics.observe(fasthttp.StatusOK, time.Since(start))
+	took := time.Since(start)
+	head.route.metrics.observe(fasthttp.StatusOK, took)
+	if len(p.inactive) > 0 || took >= SlowCheck {
+		c.recordCheck(head, p, took)
+	}
 	return true, c.send(p.wire, start)
 }
 
@@ -176,6 +185,7 @@ func (p *Plain) setRequest(head *plainHead, body []byte) {
 func (p *Plain) release() {
 	p.setRequest(&plainHead{}, nil)
 	p.view, p.Caller, p.AllowsOrigin = nil, oauth.Caller{}, false
+	p.oauth, p.inactive, p.requestID = nil, nil, nil
 	p.Headers, p.Answer = p.Headers[:0], p.Answer[:0]
 	p.Form.parameters = p.Form.parameters[:0] // the next request must not get these credentials
 	if cap(p.wire) <= maxReusedBuffer {
@@ -298,11 +308,13 @@ func (p *Plain) render(head *plainHead, secure bool, index uint64, now time.Time
 	}
 
 	b = append(append(b, p.Headers...), "X-Request-Id: "...)
+	idStart := len(b)
 	if given := callersRequestID(head.values[fieldRequestID], head.values[fieldTraceparent]); given != nil {
 		b = append(b, given...)
 	} else {
 		b = iam.NewIDAt(iam.TimeOf(now)).AppendText(b)
 	}
+	p.requestID = b[idStart:]
 
 	b = strconv.AppendUint(append(b, "\r\nKeystone-Index: "...), index, 10)
 	b = strconv.AppendInt(append(b, "\r\nContent-Length: "...), int64(len(p.Answer)), 10)

@@ -24,7 +24,8 @@ func (a *API) checkAddressOfKey(c *token.Claims, from netip.Addr) error {
 
 	if !client.AllowsAddress(from) { // no network contains an unknown address
 		return iam.Errorf(iam.Forbidden, "This API key can't be used from your IP address, because the address is not "+
-			"in the allowed_ips of its client. If the address is a proxy's, add it to KEYSTONE_TRUSTED_PROXIES.")
+			"in the allowed_ips of its client. If the address is a proxy's, add it to KEYSTONE_TRUSTED_PROXIES.").
+			RecordedAs(string(iam.CauseClientAddress))
 	}
 	return nil
 }

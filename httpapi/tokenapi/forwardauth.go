@@ -113,7 +113,8 @@ func (a *API) checkForwardedAudience(q *proxyCheck, c *token.Claims, required st
 			return nil
 		}
 		return iam.Errorf(iam.InvalidToken,
-			"The access token is not meant for this service. It lacks the audience that the reverse proxy requires.")
+			"The access token is not meant for this service. It lacks the audience that the reverse proxy requires.").
+			RecordedAs(iam.CheckWrongAudience)
 	}
 
 	if client, known := a.View.Client(c.ClientID); known && client.ThirdParty {
@@ -130,7 +131,8 @@ func (a *API) checkThirdPartyToken(q *proxyCheck, c *token.Claims, client *iam.C
 		return iam.Errorf(iam.InvalidToken,
 			"The access token belongs to a third-party application, so it could be meant for another service. "+
 				"To accept tokens that are meant for this service, "+
-				"add audience=YOUR_SERVICE to the Keystone URL that the reverse proxy calls.")
+				"add audience=YOUR_SERVICE to the Keystone URL that the reverse proxy calls.").
+			RecordedAs(iam.CheckWrongAudience)
 	}
 
 	// The token alone does not decide, because in Keycloak's format its audiences also follow from the user's roles.

@@ -93,7 +93,8 @@ func (a *API) findNamedApp(q *proxyCheck) (*iam.Client, error) {
 	if count > 1 { // some proxies append the visitor's query to their own
 		return nil, iam.Errorf(iam.Forbidden,
 			"The reverse proxy asked Keystone to check access to several applications, but only one is allowed. "+
-				"Send a single client_id, in either the query parameter application or the header X-Required-Application.")
+				"Send a single client_id, in either the query parameter application or the header X-Required-Application.").
+			RecordedAs("several_applications")
 	}
 
 	app, known := a.View.Client(string(named))
@@ -101,7 +102,7 @@ func (a *API) findNamedApp(q *proxyCheck) (*iam.Client, error) {
 		refusal := iam.Errorf(iam.Forbidden,
 			"The reverse proxy asked Keystone to check access to an application that does not exist. "+
 				"Correct the client_id in the query parameter application or the header X-Required-Application.")
-		return nil, refusal.WithSent("application", string(named))
+		return nil, refusal.WithSent("application", string(named)).RecordedAs("unknown_application")
 	}
 	return app, nil
 }

@@ -62,6 +62,8 @@ func (a *API) introspectionRoutes() []engine.Route {
 				Success: "The claims of each token, in the order of the request.",
 				Text: "Accepts 1 to 100 tokens, and counts as one request for rate limits. The client authenticates with HTTP Basic " +
 					"or a bearer token. If the bearer token belongs to a user, that token needs `admin:tokens`.\n\n" +
+					"To find out later why a token was refused, send each token's request ID in the header `Keystone-Request-Ids`, " +
+					"and its trace ID in `Keystone-Trace-Ids`. Both are lists with commas, in the order of the tokens.\n\n" +
 					"If you want to cache the results, your cache must learn when tokens are revoked. " +
 					"The description of `/api/v1/auth/cache-lease` explains how, and what to send here in the header `Keystone-Cache-Stream`.",
 				Request:  reflect.TypeFor[api.IntrospectBatchRequest](),
@@ -181,6 +183,9 @@ func (a *API) introspect(x *engine.Exchange) error {
 	if err := a.View.Damage(); err != nil {
 		return err
 	}
+	if view.IsInactive(*buffer) {
+		x.NoteInactive(0, reader, r.token)
+	}
 	if string(x.HTTP.Request.Header.Peek(fasthttp.HeaderAccept)) == contentSigned {
 		return a.signed(x, *buffer)
 	}
@@ -241,6 +246,12 @@ func (a *API) introspectBatch(x *engine.Exchange) error {
 	if err = cmp.Or(err, a.View.Damage()); err != nil {
 		_ = room.Close() // never fails
 		return err
+	}
+
+	for i, raw := range tokens {
+		if !active[i] {
+			x.NoteInactive(i, reader, raw)
+		}
 	}
 
 	x.SendLarge(room, answer)

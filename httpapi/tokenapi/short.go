@@ -6,6 +6,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/state/view"
 )
 
 // These handlers answer common, successful requests from memory; see engine.Plain. If a handler returns false, the
@@ -13,7 +14,7 @@ import (
 
 // introspectFormShort is introspect for a form.
 func (a *API) introspectFormShort(p *engine.Plain) bool {
-	return hintsAccessToken(string(p.Form.Get("token_type_hint"))) && a.introspectKnown(p, p.Form.Get("token"))
+	return hintsAccessToken(string(p.Form.Get("token_type_hint"))) && a.introspectKnown(p, 0, p.Form.Get("token"))
 }
 
 func hintsAccessToken(hint string) bool { return hint == "" || hint == "access_token" }
@@ -29,7 +30,7 @@ func (a *API) introspectShort(p *engine.Plain) bool {
 	rest, opened := bytes.CutPrefix(bytes.TrimPrefix(rest, []byte(" ")), []byte(`"`))
 	raw, rest, _ := bytes.Cut(rest, []byte(`"`))
 	if isFirst && opened && string(rest) == "}" {
-		return a.introspectKnown(p, raw)
+		return a.introspectKnown(p, 0, raw)
 	}
 
 	var r struct {
@@ -37,7 +38,7 @@ func (a *API) introspectShort(p *engine.Plain) bool {
 		Hint  string `json:"token_type_hint"`
 	}
 	err := json.Unmarshal(p.Body, &r, json.RejectUnknownMembers(true))
-	return err == nil && hintsAccessToken(r.Hint) && a.introspectKnown(p, []byte(r.Token))
+	return err == nil && hintsAccessToken(r.Hint) && a.introspectKnown(p, 0, []byte(r.Token))
 }
 
 // maxShortBatch bounds the work that is done twice if a batch has an unknown token. A larger batch spreads the cost of
@@ -57,7 +58,7 @@ func (a *API) introspectBatchShort(p *engine.Plain) bool {
 		if i > 0 {
 			p.Answer = append(p.Answer, ',')
 		}
-		if !a.introspectKnown(p, raw) {
+		if !a.introspectKnown(p, i, raw) {
 			return false
 		}
 	}
@@ -67,12 +68,16 @@ func (a *API) introspectBatchShort(p *engine.Plain) bool {
 
 // introspectKnown appends the answer about a cached token. raw needs no decoding: if it has an escape sequence or a
 // further field, it matches no cached token.
-func (a *API) introspectKnown(p *engine.Plain, raw []byte) (known bool) {
+func (a *API) introspectKnown(p *engine.Plain, position int, raw []byte) (known bool) {
 	reader, err := a.OAuth.MayIntrospect(p.Caller)
 	if err != nil || string(p.Accept) == contentSigned {
 		return false
 	}
 
+	start := len(p.Answer)
 	p.Answer, known = a.View.IntrospectKnown(reader, p.Answer, raw, p.Now)
+	if known && view.IsInactive(p.Answer[start:]) {
+		p.NoteInactive(position, reader, raw)
+	}
 	return known && a.View.Damage() == nil
 }

@@ -73,6 +73,8 @@ type Error struct {
 	Sent SentValue `cbor:"-"`
 	// InTheWay is the account that has the email address of the request. Only callers who may read users are told.
 	InTheWay NamedAccount `cbor:"-"`
+	// CheckReason is the reason for refusing a token check; see RecordedAs.
+	CheckReason string `cbor:"-"`
 }
 
 // FieldError says what is wrong with one field of a request.

@@ -202,6 +202,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	n.offerProviderVerdicts()
 	n.offerCutHeaders()
 	n.offerMailTrouble()
+	n.shareRefusals(&api)
 	n.leadKeyReplacement(api, samlKeys)
 	n.connectCompaction()
 	n.connectSelfCheck(&api)

@@ -2,6 +2,8 @@ package token
 
 import (
 	"github.com/go-json-experiment/json"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // Flaw is why Verify refuses a token. Only administrators are told: it would help somebody who forges tokens.
@@ -36,7 +38,7 @@ func (s *KeySet) FlawOf(token string, expect Expect) Flaw {
 		return Malformed
 	}
 
-	k, flaw := s.signerOf(p)
+	k, flaw := s.signerOf(p, expect.Now)
 	switch {
 	case k == nil:
 		return flaw
@@ -54,7 +56,7 @@ func (s *KeySet) FlawOf(token string, expect Expect) Flaw {
 }
 
 // signerOf returns the key that has signed a token of any type, or why there is none.
-func (s *KeySet) signerOf(p parts) (*key, Flaw) {
+func (s *KeySet) signerOf(p parts, now iam.Time) (*key, Flaw) {
 	candidates := s.shared
 	if p.header.KeyID != nil {
 		candidates = nil
@@ -64,7 +66,7 @@ func (s *KeySet) signerOf(p parts) (*key, Flaw) {
 	}
 
 	for _, k := range candidates {
-		if p.header.Algorithm == k.algorithm && k.signed(p) {
+		if p.header.Algorithm == k.algorithm && s.seemsSigned(k, p, now) {
 			return k, ""
 		}
 	}
@@ -73,6 +75,15 @@ func (s *KeySet) signerOf(p parts) (*key, Flaw) {
 		return nil, UnknownKey
 	}
 	return nil, WrongSignature
+}
+
+// seemsSigned is signed for a token of any type. Verify refuses a token that does not fit its key without a look at
+// the signature, so a Recalling set does not know that signature, and lets the other flaw decide.
+func (s *KeySet) seemsSigned(k *key, p parts, now iam.Time) bool {
+	if k.fits(p, now) {
+		return s.signed(k, p)
+	}
+	return s.recalls || k.signed(p)
 }
 
 // UnverifiedClaims returns what a JWT says, or nil for other text.

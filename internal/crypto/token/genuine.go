@@ -68,6 +68,14 @@ func (s *KeySet) RememberingAs(earlier *KeySet) *KeySet {
 	return s
 }
 
+// Recalling returns a copy that verifies no asymmetric signature, and takes those that it does not remember for wrong.
+// It tells why a token was refused a moment ago, without paying for a forged one twice.
+func (s *KeySet) Recalling() *KeySet {
+	recalling := *s
+	recalling.recalls = true
+	return &recalling
+}
+
 // Announcing makes the set call signed for each token that it signs with an asymmetric key, and returns the same set.
 // Call it only on a set that you have just created.
 func (s *KeySet) Announcing(signed func(Digest)) *KeySet {

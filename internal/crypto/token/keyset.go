@@ -20,6 +20,7 @@ type KeySet struct {
 
 	genuine  *genuine     // nil: every signature is verified each time
 	announce func(Digest) // nil: nobody is told what is signed
+	recalls  bool         // see Recalling
 }
 
 // Marks tell which tokens of the compatible mode Keystone made itself. Every service that verifies such tokens

@@ -183,7 +183,7 @@ func (s *KeySet) signed(k *key, p parts) bool {
 	if s.genuine.Has(entry) {
 		return true
 	}
-	if !k.signed(p) {
+	if s.recalls || !k.signed(p) {
 		return false
 	}
 	s.genuine.Add(entry)

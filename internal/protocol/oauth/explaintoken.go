@@ -240,13 +240,13 @@ func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenV
 	switch {
 	case c.Type == token.TypeService:
 		return tokenVerdict{
-			"service_not_allowed", "This is a service token, which has no user. " +
+			iam.CheckServiceNotAllowed, "This is a service token, which has no user. " +
 				"But the client \"" + reader.ClientID + "\" accepts only users with a certain role, group or second factor.",
 			"Send a user's token instead. Or check service tokens with a separate client that requires no role, group or second factor.",
 		}
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{
-			"other_application", "This API key was created for the client \"" + c.ClientID + "\". " +
+			iam.CheckOtherApplication, "This API key was created for the client \"" + c.ClientID + "\". " +
 				"But \"" + reader.ClientID + "\" refuses API keys of other clients, because it is limited to users with a certain role, group or second factor.",
 			"Create an API key for \"" + reader.ClientID + "\".",
 		}

@@ -43,13 +43,14 @@ func checkForwardedToken(c *token.Claims, app *iam.Client) error {
 
 	switch {
 	case !app.Active:
-		return iam.Errorf(iam.Forbidden, "The application is disabled.").Because(iam.CauseClientDisabled)
+		return iam.Errorf(iam.Forbidden, "The application is disabled.").
+			Because(iam.CauseClientDisabled).RecordedAs("application_disabled")
 	case c.Type == token.TypeService && isForOtherClient && requiresUser:
 		return iam.Errorf(iam.Forbidden,
 			"The application is limited to users who have a certain role, group or second factor. "+
-				"This token or API key does not belong to a user, so it is refused.")
+				"This token or API key does not belong to a user, so it is refused.").RecordedAs(iam.CheckServiceNotAllowed)
 	case isKeyForOneClient && isForOtherClient:
-		return iam.Errorf(iam.Forbidden, "The API key is for another application.")
+		return iam.Errorf(iam.Forbidden, "The API key is for another application.").RecordedAs(iam.CheckOtherApplication)
 	}
 	return nil
 }

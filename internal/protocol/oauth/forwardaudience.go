@@ -23,7 +23,8 @@ func (s *Service) NotMeantFor(c *token.Claims, app *iam.Client) error {
 
 	client, known := s.View.Client(c.ClientID)
 	if !known || slices.Contains(client.Audiences, app.ClientID) {
-		return iam.Errorf(iam.InvalidToken, lacks+"Get a new token with that audience.", app.ClientID)
+		return iam.Errorf(iam.InvalidToken, lacks+"Get a new token with that audience.", app.ClientID).
+			RecordedAs(iam.CheckWrongAudience)
 	}
 
 	// A first audience replaces the issuer, which the client's other calls need.
@@ -34,5 +35,5 @@ func (s *Service) NotMeantFor(c *token.Claims, app *iam.Client) error {
 
 	return iam.Errorf(iam.InvalidToken,
 		lacks+"Get a new token after an administrator has allowed this with: keystone client update %s %s",
-		app.ClientID, client.ClientID, flags)
+		app.ClientID, client.ClientID, flags).RecordedAs(iam.CheckWrongAudience)
 }

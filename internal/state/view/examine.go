@@ -20,7 +20,7 @@ const (
 	StageToken     Stage = "revoked"
 	StageSession   Stage = "session_ended"
 	StageSubject   Stage = "subject"
-	StageAudience  Stage = "wrong_audience"
+	StageAudience  Stage = iam.CheckWrongAudience
 	StageRules     Stage = "access_rules"
 	StagePassed    Stage = "active"
 )
@@ -37,7 +37,19 @@ type Finding struct {
 // Examine takes the steps of IntrospectFor, and says at which one a token fails. It remembers nothing, so it doesn't count as a use of
 // an API key, or as proof that a token has reached its owner.
 func (v *View) Examine(reader *iam.Client, raw []byte, now iam.Time) Finding {
-	m := v.memory.Load()
+	return v.examine(v.memory.Load(), reader, raw, now)
+}
+
+// ExamineChecked is Examine for a token that was just checked. It relies on that check's verification of the signature.
+func (v *View) ExamineChecked(reader *iam.Client, raw []byte, now iam.Time) Finding {
+	m := *v.memory.Load()
+	if !m.remembers(raw) { // a remembered token is genuine, although the keys may have forgotten its signature
+		m.keys = m.keys.Recalling()
+	}
+	return v.examine(&m, reader, raw, now)
+}
+
+func (v *View) examine(m *memory, reader *iam.Client, raw []byte, now iam.Time) Finding {
 	if secret.LooksLikeAPIKey(raw) {
 		k := m.assessKey(sha256.Sum256(raw), now)
 		if k == nil {

@@ -148,9 +148,13 @@ func (v *View) Unheard(raw []byte) bool {
 		return secret.IsAPIKey(string(raw)) // even if it is stored by now: it may have arrived since it was refused
 	}
 	m := v.memory.Load()
+	return !m.remembers(raw) && !m.keys.Knows(string(raw))
+}
+
+// remembers tells whether the whole token is cached. Then it is genuine, and its key is known.
+func (m *memory) remembers(raw []byte) bool {
 	hash := maphash.Bytes(seed, hashed(raw))
-	remembered := m.recent.get(hash, raw, false) != nil || m.verified.get(hash, raw, false) != nil // then its key is known
-	return !remembered && !m.keys.Knows(string(raw))
+	return m.recent.get(hash, raw, false) != nil || m.verified.get(hash, raw, false) != nil
 }
 
 // IsInactive tells whether Introspect has answered that a token is not good.
