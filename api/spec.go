@@ -71,6 +71,7 @@ type ClientOptions struct {
 	// are updated. To turn this option on, you need the scope `admin:cluster`.
 	CacheLease Patch[bool] `json:"cache_lease,omitzero"`
 
+	// Set to `api` for an API, which checks the tokens for its one audience and gets none.
 	// Set to `ldap` or `radius` for an application that sends users' passwords to Keystone instead of getting tokens. Set to `scim`
 	// for a directory, whose secret then works only for SCIM. Without `scopes`, it gets admin:users and admin:roles. The
 	// protocol can't be changed later.

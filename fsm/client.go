@@ -29,6 +29,8 @@ func (c *CreateClient) Validate() error {
 	return c.Client.Check()
 }
 
+func (c *CreateClient) needsVersion() uint64 { return versionOfAPI(&c.Client) }
+
 func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	n := c.Client
 	_, exists := tx.Client(n.ID)
@@ -50,6 +52,9 @@ func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if err := cmp.Or(access.CheckNotLeaked(&tx.Reader, n.SecretDigest), checkNoLeakedKeys(tx, m, iam.Client{}, n)); err != nil {
+		return nil, err
+	}
+	if err := checkAPIAudiences(tx, iam.Client{}, n); err != nil {
 		return nil, err
 	}
 	if err := checkNotReplaced(tx, m, iam.Client{ID: n.ID, ClientID: n.ClientID}, currentSecret(n)); err != nil {
@@ -87,7 +92,7 @@ func (c *UpdateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	if err := cmp.Or(checkScopes(tx, c.Client.Scopes), checkAccessRules(tx, old, c.Client), checkAssociationRoom(tx, old, c.Client), checkPasskeyOrigins(tx, m, old, c.Client)); err != nil {
 		return nil, err
 	}
-	if err := checkNoLeakedKeys(tx, m, old, c.Client); err != nil {
+	if err := cmp.Or(checkNoLeakedKeys(tx, m, old, c.Client), checkAPIAudiences(tx, old, c.Client)); err != nil {
 		return nil, err
 	}
 	adoptAuditedLockDown(tx, m, &old)

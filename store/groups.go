@@ -146,14 +146,18 @@ func (r *Reader) RestrictedClients() []iam.ID {
 	return r.ClientsNaming(iam.ID{}, iam.MaxRestrictedClients)
 }
 
-// ruleKeys returns a client's keys in clients_by_rule. The RestrictedClients are also indexed under the zero id.
+// ruleKeys returns a client's keys in clients_by_rule. The RestrictedClients are also indexed under the zero id, and
+// the APIs under iam.APIsMark.
 func ruleKeys(c *iam.Client) [][]byte {
-	if !c.HasAccessRules() {
+	if !c.HasAccessRules() && !c.IsAPI() {
 		return nil
 	}
 	roles, groups := c.References()
 	if c.NamesPeople() {
 		roles = append(roles, iam.ID{})
+	}
+	if c.IsAPI() {
+		roles = append(roles, iam.APIsMark)
 	}
 	return ids(iam.SortedIDs(append(roles, groups...)))
 }

@@ -23,7 +23,7 @@ func (a *API) appendAllHeaders(
 	recipient := c.ClientID
 	if len(apps) > 0 {
 		app := apps[len(apps)-1]
-		lines, known, err := a.OAuth.ClaimHeaders(c, app, kib, q.now, q.mayWait)
+		withClaims, known, err := a.OAuth.AppendClaimHeaders(dst, c, app, kib, q.now, q.mayWait)
 		if err != nil {
 			return nil, err
 		}
@@ -31,7 +31,7 @@ func (a *API) appendAllHeaders(
 			return nil, errMustWait
 		}
 
-		dst = append(dst, lines...)
+		dst = withClaims
 		recipient = app.ClientID
 	}
 

@@ -174,9 +174,9 @@ func checkTakesAPIKeys(c *iam.Client, service bool) error {
 	switch {
 	case c == nil:
 		return nil
-	case !service && (!c.Active || c.ThirdParty || c.SAML != nil || c.Protocol != ""):
+	case !service && (!c.Active || c.ThirdParty || c.SAML != nil || (c.Protocol != "" && !c.IsAPI())):
 		// Any user can cause this refusal, so it must not reveal whether the client exists.
-		return iam.Invalid("application", "must be the client_id of an enabled application. "+
+		return iam.Invalid("application", "must be the client_id of an enabled API or application. "+
 			"API keys don't work with third-party applications, or with applications that use SAML, LDAP or RADIUS")
 	case !c.Active:
 		return iam.Errorf(iam.Conflict, "The client is disabled.")

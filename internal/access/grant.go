@@ -47,6 +47,9 @@ func GrantService(m Moment, client *iam.Client, ask Ask) (Rights, error) {
 	if len(allowed) == 0 {
 		allowed = []string{settings.Issuer}
 	}
+	if client.IsAPI() {
+		allowed = []string{iam.CheckingAudience}
+	}
 
 	audience, err := narrowAudience(settings, allowed, ask.Audience)
 	return Rights{Scope: scope, Audience: audience, Seconds: tokenSeconds(client, settings.ServiceSeconds)}, err

@@ -81,7 +81,7 @@ var clientEffects = []struct {
 	{"open the application to more people (the fields \"allowed_groups\" and \"allowed_roles\")", iam.AdmitsMore},
 	{"open the application to more people (the field \"admit\")", iam.AdmitsOthers},
 	{"set how a client uses LDAP or RADIUS. Such a client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
-		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
+		return (old.Protocol != next.Protocol && !next.IsAPI()) || old.Passwords != next.Passwords
 	}},
 	{"set the field \"radius\" or \"allowed_ips\". These fields control people's access to networks and devices", func(old, next *iam.Client) bool {
 		return !reflect.DeepEqual(old.RADIUS, next.RADIUS) || (next.Protocol == iam.ProtocolRADIUS && len(iam.Without(next.AllowedIPs, old.AllowedIPs)) > 0)

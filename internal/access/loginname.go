@@ -34,7 +34,7 @@ func MayUseName(r *store.Reader, u iam.User, name string, client *iam.Client, by
 	// PAP is how pam_radius and switches sign people in to a shell.
 	opensShell := client.Protocol == iam.ProtocolRADIUS && !byEAP
 	switch {
-	case client.Protocol == "", client.Linux: // the tree of a Linux client has only POSIX names, which are never reserved
+	case client.Protocol == "", client.IsAPI(), client.Linux: // the tree of a Linux client has only POSIX names, which are never reserved
 		return true
 	case strings.EqualFold(u.Attributes[AllowedLoginName], name):
 		return true

@@ -18,7 +18,9 @@ const ProtocolSCIM = "scim"
 var SCIMScopes = []string{ScopeAdminRoles, ScopeAdminUsers}
 
 // ChecksPasswords tells whether the client uses LDAP or RADIUS.
-func (s SignIn) ChecksPasswords() bool { return s.Protocol != "" && s.Protocol != ProtocolSCIM }
+func (s SignIn) ChecksPasswords() bool {
+	return s.Protocol == ProtocolLDAP || s.Protocol == ProtocolRADIUS
+}
 
 // Which passwords an LDAP or RADIUS client accepts. An empty value is PasswordsDefault, except in a sign-in by EAP, where it is PasswordsDevice.
 const (
@@ -92,6 +94,9 @@ func (c Client) checkProtocol() error {
 	if c.Protocol == "" {
 		return nil
 	}
+	if c.IsAPI() {
+		return c.checkAPI()
+	}
 
 	uses := "LDAP or RADIUS"
 	if c.Protocol == ProtocolSCIM {
@@ -101,7 +106,7 @@ func (c Client) checkProtocol() error {
 	const unlessOAuth = "must be empty for a client that uses %s, because such a client gets no tokens"
 	isKnown := slices.Contains([]string{ProtocolLDAP, ProtocolRADIUS, ProtocolSCIM}, c.Protocol)
 	return cmp.Or(
-		when(!isKnown, "protocol", "must be \"ldap\", \"radius\" or \"scim\", or be left empty"),
+		when(!isKnown, "protocol", "must be \"api\", \"ldap\", \"radius\" or \"scim\", or be left empty"),
 		when(c.Passwords != "" && !slices.Contains(PasswordModes, c.Passwords), "passwords", "must be \"default\", \"device\", \"with-code\" or \"alone\""),
 		when(c.Passwords == PasswordsAlone && c.SecondFactor, "passwords", "would let people sign in with only a password, but this client requires a second factor. Choose another value"),
 		when(c.Type != Confidential, "client_type", "must be \"confidential\" for a client that uses %s", uses),

@@ -41,7 +41,7 @@ type SignIn struct {
 	// SAML is set for an application that signs people in by SAML 2.0. Unless it is given grants, it gets no tokens.
 	SAML *SAML `cbor:"180,keyasint,omitempty"`
 
-	// Protocol is ProtocolLDAP or ProtocolRADIUS for a client that gets no tokens, and never changes.
+	// Protocol is set for a client that gets no tokens, such as ProtocolLDAP or ProtocolAPI. It never changes.
 	Protocol string `cbor:"480,keyasint,omitempty"`
 }
 

@@ -109,6 +109,8 @@ func (s *Service) checkIdentity(old, next iam.Client, spec api.ClientSpec) error
 		return iam.Invalid("linux", "cannot be changed: create a new client instead")
 	case exists:
 		return nil
+	case next.IsAPI() && !s.State.CommandVersion().Has(iam.APIsAreKnown):
+		return iam.Invalid("protocol", "can be \"api\" only after all nodes have been upgraded")
 	case spec.ClientID != "" && next.ClientID != spec.ClientID:
 		return iam.Invalid("client_id", "must be left out, or match the entityID in the SAML metadata")
 	case iam.Fold(next.ClientID) == iam.Fold(s.View.Issuer()):
@@ -132,6 +134,13 @@ func (s *Service) checkOrganizationClaims(old, next iam.Client) error {
 	})
 }
 
+// checkAPIAudiences repeats the state machine's check, for dry runs and for a public URL that only the nodes know.
+func (s *Service) checkAPIAudiences(old, next iam.Client) error {
+	return s.State.Read(func(r *store.Reader) error {
+		return access.CheckAPIAudiences(access.Moment{State: r, Settings: s.View.Settings}, old, next)
+	})
+}
+
 // clientSecrets are the secrets that a request has in plain text.
 type clientSecrets struct {
 	own            string // the secret of a new client, or "" to generate one
@@ -147,7 +156,7 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 	if next.MapsProviderClaim() && !old.MapsProviderClaim() {
 		return nil, iam.Invalid("claims."+iam.ProviderClaim, "uses a reserved name: choose another name for the claim")
 	}
-	if err := s.checkOrganizationClaims(old, next); err != nil {
+	if err := cmp.Or(s.checkOrganizationClaims(old, next), s.checkAPIAudiences(old, next)); err != nil {
 		return nil, err
 	}
 

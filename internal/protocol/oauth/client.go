@@ -102,7 +102,15 @@ func (s *Service) RecognizesSecret(c *iam.Client, presented []byte, from netip.A
 
 	digest := secret.Digest(sha256.Sum256(presented))
 	known := hasDigest(c, digest, at) || (from.IsValid() && s.imported.isRegular(c.ImportedHash(at), from, digest, at))
-	return known && c.Protocol == "" && c.Active && c.AllowsAddress(from)
+	return known && protocolOf(c) == "" && c.Active && c.AllowsAddress(from)
+}
+
+// protocolOf returns the ClientAuth.Protocol over which a client's credentials work.
+func protocolOf(c *iam.Client) string {
+	if c.IsAPI() {
+		return ""
+	}
+	return c.Protocol
 }
 
 // judge decides by what this node knows.
@@ -118,7 +126,7 @@ func (s *Service) judge(ctx context.Context, a ClientAuth) (*iam.Client, error) 
 		return nil, err
 	case !known:
 		return nil, errClientProof().Because(iam.CauseUnknownClient)
-	case !ok, client.Protocol != a.Protocol:
+	case !ok, protocolOf(client) != a.Protocol:
 		return nil, errClientProof().Because(iam.CauseWrongClientSecret)
 	case !client.Active:
 		return nil, iam.Errorf(iam.ClientDisabled, "The client is disabled.")

@@ -13,7 +13,7 @@ func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) error {
 	if err := checkForwardedToken(c, app); err != nil {
 		return err
 	}
-	if !isMeantFor(c, app) {
+	if !s.isMeantFor(c, app) {
 		return s.NotMeantFor(c, app)
 	}
 	if !dependsOnUser(c, app) || s.View.Admits(app, c, s.Now()) {
@@ -29,7 +29,7 @@ func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) error {
 
 // AdmitsKnown tells whether AdmitForwarded is sure to succeed, without reading the store. False is not a refusal.
 func (s *Service) AdmitsKnown(c *token.Claims, app *iam.Client, now iam.Time) bool {
-	if checkForwardedToken(c, app) != nil || !isMeantFor(c, app) {
+	if checkForwardedToken(c, app) != nil || !s.isMeantFor(c, app) {
 		return false
 	}
 	return !dependsOnUser(c, app) || s.View.AdmitsKnown(app, c, now)
@@ -45,6 +45,8 @@ func checkForwardedToken(c *token.Claims, app *iam.Client) error {
 	case !app.Active:
 		return iam.Errorf(iam.Forbidden, "The application is disabled.").
 			Because(iam.CauseClientDisabled).RecordedAs("application_disabled")
+	case app.IsAPI(): // its limits apply only to people, and isMeantFor decides about keys
+		return nil
 	case c.Type == token.TypeService && isForOtherClient && requiresUser:
 		return iam.Errorf(iam.Forbidden,
 			"The application is limited to users who have a certain role, group or second factor. "+

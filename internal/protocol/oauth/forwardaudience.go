@@ -12,13 +12,21 @@ import (
 //
 // Only the application's client_id counts as its name. Its own audiences are the services that it calls, and other
 // clients may call these too.
-func isMeantFor(c *token.Claims, app *iam.Client) bool {
+func (s *Service) isMeantFor(c *token.Claims, app *iam.Client) bool {
+	if app.IsAPI() {
+		return s.View.IsForAPI(app, c)
+	}
+
 	isPersonsOwn := c.Type == token.TypeAccess && iam.IsKeystoneItself(c.ClientID)
 	return c.ClientID == app.ClientID || isPersonsOwn || c.APIKey || slices.Contains(c.Audience, app.ClientID)
 }
 
 // NotMeantFor is the refusal of another client's token at an application behind a proxy. It says how to allow the client.
 func (s *Service) NotMeantFor(c *token.Claims, app *iam.Client) error {
+	if app.IsAPI() {
+		return s.notForAPI(c, app)
+	}
+
 	const lacks = "The access token was issued to another application, and lacks the audience %s. "
 
 	client, known := s.View.Client(c.ClientID)
@@ -27,13 +35,16 @@ func (s *Service) NotMeantFor(c *token.Claims, app *iam.Client) error {
 			RecordedAs(iam.CheckWrongAudience)
 	}
 
-	// A first audience replaces the issuer, which the client's other calls need.
-	flags := "--add-audience " + app.ClientID
+	return iam.Errorf(iam.InvalidToken,
+		lacks+"Get a new token after an administrator has allowed this with: keystone client update %s%s",
+		app.ClientID, client.ClientID, s.flagsToAddAudience(client, app.ClientID)).RecordedAs(iam.CheckWrongAudience)
+}
+
+// flagsToAddAudience also keeps the issuer, which a first audience replaces, and which the client's other calls need.
+func (s *Service) flagsToAddAudience(client *iam.Client, audience string) string {
+	flags := " --add-audience " + audience
 	if len(client.Audiences) == 0 && !client.ThirdParty {
 		flags += " --add-audience " + s.View.Settings().Issuer
 	}
-
-	return iam.Errorf(iam.InvalidToken,
-		lacks+"Get a new token after an administrator has allowed this with: keystone client update %s %s",
-		app.ClientID, client.ClientID, flags).RecordedAs(iam.CheckWrongAudience)
+	return flags
 }

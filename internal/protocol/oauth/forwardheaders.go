@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -12,9 +13,32 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// ClaimHeaders returns the header lines of an application's mapped claims, for a caller whom it admits. Each header has
-// room for so many KiB. known is false if that requires reading the store, and mayWait is false.
-func (s *Service) ClaimHeaders(
+// AppendClaimHeaders appends the header lines of the mapped claims of an application or API, for a caller whom it
+// admits. Each header has room for so many KiB. known is false if that requires reading the store, and mayWait is false.
+func (s *Service) AppendClaimHeaders(
+	dst []byte, c *token.Claims, app *iam.Client, kib int, now iam.Time, mayWait bool,
+) (_ []byte, known bool, err error) {
+	if !app.IsAPI() {
+		lines, known, err := s.claimHeadersOfWebsite(c, app, kib, now, mayWait)
+		return append(dst, lines...), known, err
+	}
+
+	layout, row := s.View.APIClaims(app, c.Subject, c.Type == token.TypeService, now, mayWait)
+	switch {
+	case layout == nil && mayWait:
+		return dst, true, cmp.Or[error](s.View.Damage(), iam.Errorf(iam.InvalidToken, "The user or the API was deleted."))
+	case layout == nil:
+		return dst, false, nil
+	}
+
+	dst, isCut := layout.AppendHeaderLines(dst, row, kib)
+	if isCut {
+		s.NoteCutHeader(app.ClientID, now)
+	}
+	return dst, true, nil
+}
+
+func (s *Service) claimHeadersOfWebsite(
 	c *token.Claims, app *iam.Client, kib int, now iam.Time, mayWait bool,
 ) (lines string, known bool, err error) {
 	if len(app.Claims) == 0 {

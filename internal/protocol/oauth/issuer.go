@@ -184,6 +184,7 @@ func (s *Service) accessClaims(a authorization, issued iam.Time) (*token.Claims,
 			return err
 		}
 
+		s.markRefusedAudiences(r, c)
 		if iam.IsForExpiredFeed(c.ClientID, c.Audience) {
 			return nil // an administrator needs this restricted token to renew the feed
 		}

@@ -143,6 +143,10 @@ func checkClientLimits(client *iam.Client, grant string, from netip.Addr) error 
 	case client == nil:
 	case !client.AllowsAddress(from):
 		return errClientAddress()
+	case client.TradesCredential() && grant == GrantClientCredentials:
+	case client.IsAPI():
+		return iam.Errorf(iam.UnauthorizedClient, "The client is an API, which checks tokens and gets none. "+
+			"To call other services, create a second client with --kind service.")
 	case !client.AllowsGrant(grant):
 		return iam.Errorf(iam.UnauthorizedClient, "The client is not allowed to use this grant type. To allow it, add it to the client's grant_types.")
 	}

@@ -88,7 +88,8 @@ func (k *knownKey) claims() *token.Claims {
 func (v *View) appendKeyAnswer(dst []byte, reader *iam.Client, k *knownKey, now iam.Time) []byte {
 	if k != nil {
 		if active, _ := v.tells(reader, &k.about, now, true); active {
-			return append(dst, k.answer...)
+			dst, _ = v.finishAnswer(append(dst, k.answer...), len(dst), reader, &k.about, now, true)
+			return dst
 		}
 	}
 	return append(dst, inactive...)
@@ -104,7 +105,7 @@ func (v *View) appendKnownKeyAnswer(dst []byte, reader *iam.Client, k *knownKey,
 	case !decided:
 		return dst, false
 	case active:
-		return append(dst, k.answer...), true
+		return v.finishAnswer(append(dst, k.answer...), len(dst), reader, &k.about, now, false)
 	}
 	return append(dst, inactive...), true
 }
@@ -160,6 +161,7 @@ func (m *memory) assessKey(digest secret.Digest, now iam.Time) *knownKey {
 		slot:     k.slot,
 		client:   worth.ClientID,
 		expires:  worth.ExpiresAt,
+		service:  row.Service,
 		outsider: worth.Outsider,
 		common:   slices.ContainsFunc(worth.Audience, m.isOwn),
 		details:  &details{claims: worth},

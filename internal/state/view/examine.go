@@ -89,7 +89,8 @@ func (m *memory) revocationOf(t *remembered) Stage {
 func (v *View) examineReader(reader *iam.Client, t *remembered, issued token.Claims, now iam.Time) Finding {
 	f := Finding{Stage: StageRules, Issued: &issued, Worth: &t.details.claims}
 	if active, _ := v.tells(reader, t, now, true); active {
-		f.Stage, f.Answer = StagePassed, appendActive(nil, f.Worth)
+		f.Stage = StagePassed
+		f.Answer, _ = v.finishAnswer(appendActive(nil, f.Worth), 0, reader, t, now, true)
 	} else if !v.concerns(reader, t) {
 		f.Stage = StageAudience
 	}

@@ -28,7 +28,8 @@ func (v *View) IntrospectFor(reader *iam.Client, dst, raw []byte, now iam.Time) 
 	var s sighting
 	if v.alive(&s, raw, now) {
 		if active, _ := v.tells(reader, s.remembered, now, true); active {
-			return s.appendAnswer(dst)
+			dst, _ = v.finishAnswer(s.appendAnswer(dst), len(dst), reader, s.remembered, now, true)
+			return dst
 		}
 	}
 	return append(dst, inactive...)
@@ -47,7 +48,7 @@ func (v *View) IntrospectKnown(reader *iam.Client, dst, raw []byte, now iam.Time
 	}
 	if !s.isOver(m, now) {
 		if active, decided := v.tells(reader, s.remembered, now, false); active {
-			return s.appendAnswer(dst), true
+			return v.finishAnswer(s.appendAnswer(dst), len(dst), reader, s.remembered, now, false)
 		} else if !decided {
 			return dst, false
 		}
@@ -76,6 +77,9 @@ func (v *View) VerifyKnown(raw []byte, now iam.Time) (_ *token.Claims, foreign b
 func (v *View) concerns(reader *iam.Client, t *remembered) bool {
 	if t.isForExpiredFeed() {
 		return false
+	}
+	if reader.IsAPI() {
+		return v.IsForAPI(reader, &t.details.claims)
 	}
 	if reader.ThirdParty {
 		return t.client == reader.ClientID || slices.Contains(t.details.claims.Audience, reader.ClientID)
@@ -225,6 +229,7 @@ func (m *memory) genuine(known *remembered, raw []byte, now iam.Time) *remembere
 	}
 	if client, found := m.clients.Load(claims.ClientID); found {
 		claims.ClientID = client.ClientID // one text for all tokens of a client
+		restoreRefusedAudiences(client, claims.Audience)
 	}
 	t := &remembered{
 		raw: uint16(len(raw)), key: keyOf(claims.ID),

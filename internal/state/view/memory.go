@@ -27,6 +27,7 @@ type memory struct {
 	keysError  error // see View.CheckKeys
 	clients    concurrentMap[string, *iam.Client]
 	registered *atomic.Int64 // number of self-registered clients
+	apis       *atomic.Pointer[apiSet]
 
 	// verified caches the tokens verified under these keys and settings. It is replaced when they change, so no result outlives them.
 	verified *verified
@@ -85,7 +86,11 @@ func keyOf(jti string) tokenKey {
 }
 
 func newMemory(s *store.Store, c Config) *memory {
+	apis := new(atomic.Pointer[apiSet])
+	apis.Store(newAPISet(nil))
+
 	return &memory{
+		apis:   apis,
 		rights: newRights(s, c.Bytes), common: new(commonDetails), feed: new(atomic.Pointer[iam.FeedTerm]),
 		rows: map[string]iam.Key{}, keys: new(token.KeySet),
 		clients: newConcurrentMap[string, *iam.Client](), registered: new(atomic.Int64),
@@ -111,14 +116,19 @@ func (m *memory) take(c store.Change) (rebuild bool) {
 		if !deleted && r.Registrant != "" {
 			m.registered.Add(1)
 		}
+
+		// Usage counters also write the row, but leave its version alone.
+		isChanged := deleted || !known || versionOf(old) != versionOf(&r)
+		if isChanged && (r.IsAPI() || (known && old.IsAPI())) {
+			m.takeAPI(&r, deleted)
+		}
+
 		if deleted {
 			m.clients.Delete(r.ClientID)
 		} else {
 			m.clients.Store(r.ClientID, &r)
 		}
-		// Usage counters also write the row, but leave these fields alone. Increment after updating the map, because assessing a token reads
-		// both.
-		if deleted || !known || versionOf(old) != versionOf(&r) {
+		if isChanged { // after updating the map, because assessing a token reads both
 			m.rights.outdateClient(r.ClientID)
 		}
 	case iam.User:

@@ -68,6 +68,8 @@ func (v *View) tells(reader *iam.Client, t *remembered, now iam.Time, mayWait bo
 		return false, true
 	case t.client == reader.ClientID, access.NeedsNoName(reader, t.outsider) && !reader.SecondFactor:
 		return true, true
+	case t.service && reader.IsAPI(): // an API's limits apply only to people
+		return true, true
 	}
 	c := &t.details.claims
 	if c.Type == token.TypeService || (c.APIKey && c.ClientID != "") { // the second is a key for another application

@@ -20,6 +20,8 @@ type Release struct {
 	Client  *iam.Client // whose claims it has; may be nil
 	Session iam.ID      // zero if the text is the same in all sessions
 	Form    string      // the kind of text, and its options
+
+	likeToken bool // the text needs only what a token's claims need, so it outlasts the changes that a token outlasts
 }
 
 // RenderRelease computes the text of a Release. It returns false if the text must not be cached.
@@ -68,7 +70,7 @@ func (v *View) ReadRelease(r Release, now iam.Time, render RenderRelease) (strin
 	}
 
 	m := v.memory.Load()
-	t := remembered{cookie: true, slot: m.rights.slotOf(r.User), clientSlot: clientSlotOf("")}
+	t := remembered{cookie: !r.likeToken, slot: m.rights.slotOf(r.User), clientSlot: clientSlotOf("")}
 	if r.Client != nil {
 		t.clientSlot = clientSlotOf(r.Client.ClientID)
 	}

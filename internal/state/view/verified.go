@@ -56,6 +56,13 @@ func (t *remembered) subject() string {
 	return t.details.claims.Subject
 }
 
+func (t *remembered) mapped() token.Members {
+	if t.kind != nil {
+		return t.kind.person.mapped
+	}
+	return t.details.claims.Mapped
+}
+
 // settle copies the fields that each look-up needs from the claims. It also runs the checks whose result can change
 // only with the stamp. That includes the epoch, because a new epoch comes with a new memory.
 func (t *remembered) settle(m *memory) {

@@ -164,7 +164,7 @@ func clientFlags(f *pflag.FlagSet, r *api.PatchClientRequest) {
 	flags.String(&r.Name, "name", "display name")
 	flags.String(&r.Description, "description", "description of the client")
 	flags.StringSlice(&r.Scopes, "scope", "scope that the client itself has, for example in its tokens from the client credentials grant; can be repeated")
-	flags.StringSlice(&r.Audiences, "audience", "audience that the client's tokens may have; can be repeated")
+	flags.StringSlice(&r.Audiences, "audience", "audience that the client's tokens may have; can be repeated. For an API: its own audience")
 	flags.StringSlice(&r.AllowedIPs, "allowed-ip", "network from which the client may connect, such as 10.0.0.0/8; can be repeated")
 	flags.BoolDefaultTrue(&r.IsActive, "active", "whether the client can get tokens")
 	flags.Bool(&r.IsTrusted, "trusted", "whether the client is trusted: a trusted client can check the permissions of any user, introspect every token, and get tokens with administrators' permissions")

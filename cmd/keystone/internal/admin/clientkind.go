@@ -49,7 +49,11 @@ var clientKinds = []clientKind{
 		&clientDefaults{clientType: iam.Public, grants: []string{iam.GrantAuthorizationCode}, pkce: true},
 	},
 	{
-		"service", "API that checks tokens, or program that calls an API", "billing --audience https://orders.example",
+		"api", "API that checks its callers' tokens and keys", "orders --audience https://orders.example",
+		&clientDefaults{clientType: iam.Confidential, protocol: iam.ProtocolAPI},
+	},
+	{
+		"service", "program that calls an API in its own name", "billing --audience https://orders.example",
 		&clientDefaults{clientType: iam.Confidential, grants: []string{iam.GrantClientCredentials}},
 	},
 	{
@@ -127,6 +131,8 @@ func checkKindFlags(f *pflag.FlagSet) error {
 	switch redirects := slices.Contains(kind.defaults.grants, iam.GrantAuthorizationCode); {
 	case usesSAML(f):
 		return errors.New("the flags that begin with --saml- need --kind saml")
+	case kind.name == "api" && !f.Changed("audience"):
+		return fmt.Errorf("--kind api needs --audience, for example: %s", kind.exampleCommand())
 	case redirects && !f.Changed("redirect-uri"):
 		return fmt.Errorf("--kind %s needs --redirect-uri, for example: %s", kind.name, kind.exampleCommand())
 	case !redirects && f.Changed("redirect-uri"):

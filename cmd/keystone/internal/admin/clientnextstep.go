@@ -3,6 +3,7 @@ package admin
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -38,6 +39,10 @@ func adviseNextStep(cmd *cobra.Command, c api.Client) {
 		cli.Announce(cmd, "\nNext, enter these values on the access point, gateway or switch, and connect."+thenLook, signIns)
 	case c.Protocol.Value == iam.ProtocolSCIM:
 		cli.Announce(cmd, "\nNext, enter these values in the directory's provisioning settings, and assign people.")
+	case c.Protocol.Value == iam.ProtocolAPI:
+		cli.Announce(cmd, "\nNext, give these values to the API, and let a client call it:\n  %s\n"+
+			"Every node serves a guide with sample code at /docs/guide/connect/check-tokens.html.",
+			sameNode(cmd, "keystone client update CLIENT --add-audience "+cli.ShellWord(strings.Join(c.Audiences, ""))))
 	case c.Linux.Value:
 		cli.Announce(cmd, "\nNext, set up a host as shown above, and log in there."+thenLook, signIns)
 	case c.Protocol.Value == iam.ProtocolLDAP, c.SAML != nil:

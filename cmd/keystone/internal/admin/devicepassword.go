@@ -134,6 +134,9 @@ func protocolRows(o api.ClientOptions) []table.Row {
 	if o.Protocol.Value == "" {
 		return nil
 	}
+	if o.Protocol.Value == iam.ProtocolAPI {
+		return []table.Row{{"kind", "API"}}
+	}
 	if !checksPasswords(o.Protocol.Value) {
 		return []table.Row{{"protocol", o.Protocol.Value}, {"organization", cmp.Or(o.Organization.Value, "none")}}
 	}

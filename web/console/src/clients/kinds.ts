@@ -2,7 +2,7 @@ import { AppWindow, FileBadge, FolderTree, type LucideIcon, Server, ShieldCheck,
 import type { Client } from "./client";
 
 export interface Kind {
-	id: "web" | "spa" | "proxy" | "android" | "ios" | "native" | "saml" | "ldap" | "linux" | "radius" | "scim" | "service";
+	id: "web" | "spa" | "proxy" | "android" | "ios" | "native" | "saml" | "ldap" | "linux" | "radius" | "scim" | "api" | "service";
 	title: string;
 	about: string;
 	icon: LucideIcon;
@@ -78,6 +78,13 @@ export const kinds: Kind[] = [
 		settings: { client_type: "confidential", grant_types: [], require_pkce: false, protocol: "scim" },
 	},
 	{
+		id: "api",
+		title: "API",
+		about: "A program checks the tokens and keys of its callers.",
+		icon: Server,
+		settings: { client_type: "confidential", grant_types: [], require_pkce: false, protocol: "api" },
+	},
+	{
 		id: "service",
 		title: "API or service",
 		about: "A program checks the tokens of its callers, or calls an API in its own name.",
@@ -96,7 +103,7 @@ export function kindOf(client: Client): Kind {
 		return find("saml");
 	}
 	if (client.protocol) {
-		return find(client.linux ? "linux" : client.protocol === "ldap" || client.protocol === "scim" ? client.protocol : "radius");
+		return find(client.linux ? "linux" : client.protocol === "ldap" || client.protocol === "scim" || client.protocol === "api" ? client.protocol : "radius");
 	}
 	if (client.redirect_uris.length === 0) {
 		return find("service");
