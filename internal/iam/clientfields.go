@@ -1,6 +1,7 @@
 package iam
 
 import (
+	"reflect"
 	"slices"
 )
 
@@ -22,14 +23,35 @@ func losesGrantType(old, next *Client) bool {
 // so access.MayActFor checks that. The state machine uses Revokes, so changing it for a released field needs a new
 // command version.
 var ClientFields = Fields[Client]{
-	{Go: "ClientID", Name: "client_id"},
-	{Go: "Type", Name: "client_type"},
-	{Go: "Name", Name: "name"},
-	{Go: "Description", Name: "description"},
-	{Go: "ContactEmail", Name: "contact_email"},
-	{Go: "WebsiteURL", Name: "website_url"},
-	{Go: "WebhookURL", Name: "webhook_url"},
-	{Go: "LogoutURIs", Name: "post_logout_redirect_uris", Needs: guardsClient},
+	{
+		Go: "ClientID", Name: "client_id", By: AtCreation | BySource,
+		Is: plain(func(c *Client) *string { return &c.ClientID }),
+	},
+	{
+		Go: "Type", Name: "client_type", By: AtCreation | BySource,
+		Is: plain(func(c *Client) *ClientType { return &c.Type }),
+	},
+	{Go: "Name", Name: "name", By: editable, Is: plain(func(c *Client) *string { return &c.Name })},
+	{
+		Go: "Description", Name: "description", By: editable,
+		Is: plain(func(c *Client) *string { return &c.Description }),
+	},
+	{
+		Go: "ContactEmail", Name: "contact_email", By: editable,
+		Is: plain(func(c *Client) *string { return &c.ContactEmail }),
+	},
+	{
+		Go: "WebsiteURL", Name: "website_url", By: editable,
+		Is: plain(func(c *Client) *string { return &c.WebsiteURL }),
+	},
+	{
+		Go: "WebhookURL", Name: "webhook_url", By: editable,
+		Is: plain(func(c *Client) *string { return &c.WebhookURL }),
+	},
+	{
+		Go: "LogoutURIs", Name: "post_logout_redirect_uris", Needs: guardsClient, By: editable,
+		Is: grantList(func(c *Client) *[]string { return &c.LogoutURIs }),
+	},
 
 	{
 		Go:      "Active",
@@ -37,6 +59,8 @@ var ClientFields = Fields[Client]{
 		Needs:   guardsClient,
 		Audit:   "client.activity_changed",
 		Revokes: func(old, next *Client) bool { return old.Active && !next.Active },
+		By:      editable,
+		Is:      permission(func(c *Client) *bool { return &c.Active }),
 	},
 	{
 		Go:    "Trusted",
@@ -44,6 +68,8 @@ var ClientFields = Fields[Client]{
 		Needs: cutsOffClient,
 		Audit: "client.trust_changed",
 		When:  func(old, _ *Client) bool { return old.Trusted },
+		By:    editable,
+		Is:    permission(func(c *Client) *bool { return &c.Trusted }),
 	},
 	{
 		Go:      "Scopes",
@@ -52,6 +78,8 @@ var ClientFields = Fields[Client]{
 		When:    losesScope,
 		Revokes: losesScope,
 		Audit:   "client.scopes_changed",
+		By:      editable,
+		Is:      grantList(func(c *Client) *[]ID { return &c.Scopes }),
 	},
 	{
 		Go:      "Audiences",
@@ -59,6 +87,10 @@ var ClientFields = Fields[Client]{
 		Needs:   cutsOffClient,
 		Revokes: losesAudience,
 		When:    func(old, next *Client) bool { return len(old.Audiences) == 0 || losesAudience(old, next) }, // an empty list stands for the issuer
+		By:      editable,
+		Is: allowList(func(c *Client) *[]string { return &c.Audiences }).
+			losingIf(changesAudience).
+			narrowedBy(narrowAudiences),
 	},
 	{
 		Go:      "ThirdParty",
@@ -67,6 +99,8 @@ var ClientFields = Fields[Client]{
 		When:    turnsThirdParty,
 		Revokes: turnsThirdParty,
 		Audit:   "client.first_party_changed",
+		By:      editable,
+		Is:      restriction(func(c *Client) *bool { return &c.ThirdParty }),
 	},
 	{
 		Go:      "Asks",
@@ -75,14 +109,26 @@ var ClientFields = Fields[Client]{
 		When:    losesAsk,
 		Audit:   "client.requestable_scopes_changed",
 		Revokes: func(old, next *Client) bool { return next.ThirdParty && losesAsk(old, next) },
+		By:      editable,
+		Is:      grantList(func(c *Client) *[]string { return &c.Asks }),
 	},
-	{Go: "Grants", Name: "grant_types", Needs: cutsOffClient, When: losesGrantType, Revokes: losesGrantType},
+	{
+		Go:      "Grants",
+		Name:    "grant_types",
+		Needs:   cutsOffClient,
+		When:    losesGrantType,
+		Revokes: losesGrantType,
+		By:      editable,
+		Is:      plainList(func(c *Client) *[]string { return &c.Grants }).as(IsGrantList).losingIf(losesGrantType).narrowedBy(narrowGrants),
+	},
 	{
 		Go:      "RedirectURIs",
 		Name:    "redirect_uris",
 		Needs:   guardsClient,
 		Audit:   "client.redirect_uris_changed",
 		Revokes: func(old, next *Client) bool { return losesAny(old.RedirectURIs, next.RedirectURIs) },
+		By:      editable,
+		Is:      grantList(func(c *Client) *[]string { return &c.RedirectURIs }),
 	},
 
 	{
@@ -91,6 +137,10 @@ var ClientFields = Fields[Client]{
 		Needs:   guardsClient,
 		Revokes: narrowsAccess,
 		Audit:   "client.allowed_roles_changed",
+		By:      editable,
+		Is: allowList(func(c *Client) *[]ID { return &c.AllowedRoles }).
+			losingIf(allowsFewerPeople).
+			narrowedBy(narrowAllowedPeople),
 	},
 	{
 		Go:      "AllowedGroups",
@@ -98,6 +148,10 @@ var ClientFields = Fields[Client]{
 		Needs:   guardsClient,
 		Revokes: narrowsAccess,
 		Audit:   "client.allowed_groups_changed",
+		By:      editable,
+		Is: allowList(func(c *Client) *[]ID { return &c.AllowedGroups }).
+			losingIf(allowsFewerPeople).
+			narrowedBy(nil),
 	},
 	{
 		Go:      "AdmittedRoles",
@@ -105,6 +159,8 @@ var ClientFields = Fields[Client]{
 		Needs:   guardsClient,
 		Revokes: narrowsAccess,
 		Audit:   "client.admit_changed",
+		By:      editable,
+		Is:      grantList(func(c *Client) *[]ID { return &c.AdmittedRoles }),
 	},
 	{
 		Go:      "AdmittedGroups",
@@ -112,6 +168,8 @@ var ClientFields = Fields[Client]{
 		Needs:   guardsClient,
 		Revokes: narrowsAccess,
 		Audit:   "client.admit_changed",
+		By:      editable,
+		Is:      grantList(func(c *Client) *[]ID { return &c.AdmittedGroups }),
 	},
 	{
 		Go:      "SecondFactor",
@@ -119,35 +177,97 @@ var ClientFields = Fields[Client]{
 		Needs:   guardsClient,
 		Audit:   "client.second_factor_changed",
 		Revokes: func(old, next *Client) bool { return next.SecondFactor && !old.SecondFactor },
+		By:      editable,
+		Is:      restriction(func(c *Client) *bool { return &c.SecondFactor }),
 	},
-	{Go: "Claims", Name: "claims", Needs: guardsClient, Audit: "client.claims_changed"},
-	{Go: "OpenPaths", Name: "open_paths", Needs: guardsClient, Audit: "client.open_paths_changed"},
+	{
+		Go: "Claims", Name: "claims", Needs: guardsClient, Audit: "client.claims_changed", By: editable,
+		Is: nested(func(c *Client) *[]Claim { return &c.Claims }),
+	},
+	{
+		Go: "OpenPaths", Name: "open_paths", Needs: guardsClient, Audit: "client.open_paths_changed", By: editable,
+		Is: grantList(func(c *Client) *[]string { return &c.OpenPaths }),
+	},
 	{
 		Go:    "KeycloakTokens",
 		Name:  "keycloak_tokens",
 		Needs: guardsClient,
 		Audit: "client.keycloak_tokens_changed",
+		By:    editable,
+		Is:    plain(func(c *Client) *bool { return &c.KeycloakTokens }),
 	},
-	{Go: "LimitRoles", Name: "limit_roles", Needs: guardsClient, Audit: "client.limit_roles_changed"},
-	{Go: "TokenRoles", Name: "token_roles", Needs: guardsClient, Audit: "client.token_roles_changed"},
-	{Go: "ServiceRoles", Name: "service_roles", Needs: guardsClient, Audit: "client.service_roles_changed"},
-	{Go: "RoleNames", Name: "role_names", Needs: guardsClient, Audit: "client.role_names_changed"},
+	{
+		Go:    "LimitRoles",
+		Name:  "limit_roles",
+		Needs: guardsClient,
+		Audit: "client.limit_roles_changed",
+		By:    editable,
+		Is:    restriction(func(c *Client) *bool { return &c.LimitRoles }),
+	},
+	{
+		Go:    "TokenRoles",
+		Name:  "token_roles",
+		Needs: guardsClient,
+		Audit: "client.token_roles_changed",
+		By:    editable,
+		Is:    grantList(func(c *Client) *[]ID { return &c.TokenRoles }),
+	},
+	{
+		Go:    "ServiceRoles",
+		Name:  "service_roles",
+		Needs: guardsClient,
+		Audit: "client.service_roles_changed",
+		By:    editable,
+		Is:    grantList(func(c *Client) *[]ID { return &c.ServiceRoles }),
+	},
+	{
+		Go: "RoleNames", Name: "role_names", Needs: guardsClient, Audit: "client.role_names_changed", By: editable,
+		Is: plainList(func(c *Client) *[]RoleName { return &c.RoleNames }),
+	},
 	{
 		Go:    "WildcardRedirects",
 		Name:  "allow_wildcard_redirects",
 		Needs: guardsClient,
 		Audit: "client.wildcard_redirects_changed",
+		By:    editable,
+		Is:    permission(func(c *Client) *bool { return &c.WildcardRedirects }),
 	},
-	{Go: "WebOrigins", Name: "web_origins", Needs: guardsClient, Audit: "client.web_origins_changed"},
-	{Go: "DefaultScopes", Name: "default_scopes", Needs: guardsClient, Audit: "client.default_scopes_changed"},
+	{
+		Go:    "WebOrigins",
+		Name:  "web_origins",
+		Needs: guardsClient,
+		Audit: "client.web_origins_changed",
+		By:    editable,
+		Is:    grantList(func(c *Client) *[]string { return &c.WebOrigins }),
+	},
+	{
+		Go:    "DefaultScopes",
+		Name:  "default_scopes",
+		Needs: guardsClient,
+		Audit: "client.default_scopes_changed",
+		By:    editable,
+		Is:    plainList(func(c *Client) *[]string { return &c.DefaultScopes }),
+	},
 
-	{Go: "AndroidApps", Name: "android_apps", Needs: guardsClient, Audit: "client.android_apps_changed"},
-	{Go: "AppleApps", Name: "apple_apps", Needs: guardsClient, Audit: "client.apple_apps_changed"},
+	{
+		Go:    "AndroidApps",
+		Name:  "android_apps",
+		Needs: guardsClient,
+		Audit: "client.android_apps_changed",
+		By:    editable,
+		Is:    nested(func(c *Client) *[]AndroidApp { return &c.AndroidApps }),
+	},
+	{
+		Go: "AppleApps", Name: "apple_apps", Needs: guardsClient, Audit: "client.apple_apps_changed", By: editable,
+		Is: nested(func(c *Client) *[]AppleApp { return &c.AppleApps }),
+	},
 	{
 		Go:    "PasskeyOrigins",
 		Name:  "passkey_origins",
 		Needs: guardsClient,
 		Audit: "client.passkey_origins_changed",
+		By:    editable,
+		Is:    grantList(func(c *Client) *[]string { return &c.PasskeyOrigins }),
 	},
 
 	{
@@ -155,62 +275,255 @@ var ClientFields = Fields[Client]{
 		Name:  "allow_insecure_redirects",
 		Needs: guardsClient,
 		Audit: "client.insecure_redirects_changed",
+		By:    editable,
+		Is:    permission(func(c *Client) *bool { return &c.InsecureRedirects }),
 	},
-	{Go: "AllowedIPs", Name: "allowed_ips", Needs: guardsClient},
-	{Go: "CacheLease", Name: "cache_lease", Needs: guardsClient, Audit: "client.cache_lease_changed"},
-	{Go: "AccessLifetime", Name: "access_token_lifetime", Needs: guardsClient},
-	{Go: "RefreshLifetime", Name: "refresh_token_lifetime", Needs: guardsClient},
-	{Go: "RatePerMinute", Name: "rate_limit_per_minute", Needs: guardsClient},
-	{Go: "RatePerHour", Name: "rate_limit_per_hour", Needs: guardsClient},
-	{Go: "TokenFormat", Name: "token_format", Needs: guardsClient},
-	{Go: "TokenAlgorithm", Name: "token_algorithm", Needs: guardsClient},
-	{Go: "IDAlgorithm", Name: "id_token_signed_response_alg", Needs: guardsClient},
-	{Go: "BackchannelURI", Name: "backchannel_logout_uri", Needs: guardsClient},
-	{Go: "KeepSessions", Name: "keep_sessions", Needs: guardsClient, Audit: "client.keep_sessions_changed"},
-	{Go: "WithoutPKCE", Name: "require_pkce", Needs: guardsClient},
-	{Go: "Pushed", Name: "require_pushed_authorization_requests", Needs: guardsClient},
-	{Go: "BoundTokens", Name: "dpop_bound_access_tokens", Needs: guardsClient},
-	{Go: "CertBound", Name: "tls_client_certificate_bound_access_tokens", Needs: guardsClient},
-	{Go: "Keys", Name: "jwks", Needs: guardsClient},
-	{Go: "KeysURI", Name: "jwks_uri", Needs: guardsClient},
-	{Go: "CertThumbprints", Name: "tls_client_auth_thumbprints", Needs: guardsClient},
-	{Go: "CertName", Name: "tls_client_auth_name", Needs: guardsClient},
-	{Go: "Protocol", Name: "protocol"},
-	{Go: "Passwords", Name: "passwords", Needs: guardsClient, Audit: "client.passwords_changed"},
-	{Go: "RADIUS", Name: "radius", Needs: guardsClient, Audit: "client.radius_changed"},
-	{Go: "Linux", Name: "linux"},
-	{Go: "Organization", Name: "organization"},
-	{Go: "SudoGroup", Name: "sudo_group", Needs: guardsClient, Audit: "client.sudo_group_changed"},
+	{
+		Go: "AllowedIPs", Name: "allowed_ips", Needs: guardsClient, By: editable,
+		Is: allowList(func(c *Client) *[]string { return &c.AllowedIPs }),
+	},
+	{
+		Go:    "CacheLease",
+		Name:  "cache_lease",
+		Needs: guardsClient,
+		Audit: "client.cache_lease_changed",
+		By:    editable,
+		Is:    permission(func(c *Client) *bool { return &c.CacheLease }),
+	},
+	{
+		Go: "AccessLifetime", Name: "access_token_lifetime", Needs: guardsClient, By: editable,
+		Is: plain(func(c *Client) *int64 { return &c.AccessLifetime }),
+	},
+	{
+		Go: "RefreshLifetime", Name: "refresh_token_lifetime", Needs: guardsClient, By: editable,
+		Is: plain(func(c *Client) *int64 { return &c.RefreshLifetime }),
+	},
+	{
+		Go: "RatePerMinute", Name: "rate_limit_per_minute", Needs: guardsClient, By: editable,
+		Is: plain(func(c *Client) *int64 { return &c.RatePerMinute }),
+	},
+	{
+		Go: "RatePerHour", Name: "rate_limit_per_hour", Needs: guardsClient, By: editable,
+		Is: plain(func(c *Client) *int64 { return &c.RatePerHour }),
+	},
+	{
+		Go: "TokenFormat", Name: "token_format", Needs: guardsClient, By: editable,
+		Is: plain(func(c *Client) *string { return &c.TokenFormat }),
+	},
+	{
+		Go: "TokenAlgorithm", Name: "token_algorithm", Needs: guardsClient, By: editable,
+		Is: plain(func(c *Client) *string { return &c.TokenAlgorithm }),
+	},
+	{
+		Go: "IDAlgorithm", Name: "id_token_signed_response_alg", Needs: guardsClient, By: editable,
+		Is: plain(func(c *Client) *string { return &c.IDAlgorithm }),
+	},
+	{
+		Go: "BackchannelURI", Name: "backchannel_logout_uri", Needs: guardsClient, By: editable,
+		Is: plain(func(c *Client) *string { return &c.BackchannelURI }),
+	},
+	{
+		Go:    "KeepSessions",
+		Name:  "keep_sessions",
+		Needs: guardsClient,
+		Audit: "client.keep_sessions_changed",
+		By:    editable,
+		Is:    permission(func(c *Client) *bool { return &c.KeepSessions }),
+	},
+	{
+		Go: "WithoutPKCE", Name: "require_pkce", Needs: guardsClient, By: editable,
+		Is: permission(func(c *Client) *bool { return &c.WithoutPKCE }),
+	},
+	{
+		Go: "Pushed", Name: "require_pushed_authorization_requests", Needs: guardsClient, By: editable,
+		Is: restriction(func(c *Client) *bool { return &c.Pushed }),
+	},
+	{
+		Go: "BoundTokens", Name: "dpop_bound_access_tokens", Needs: guardsClient, By: editable,
+		Is: restriction(func(c *Client) *bool { return &c.BoundTokens }),
+	},
+	{
+		Go: "CertBound", Name: "tls_client_certificate_bound_access_tokens", Needs: guardsClient, By: editable,
+		Is: restriction(func(c *Client) *bool { return &c.CertBound }),
+	},
+	{
+		Go: "Keys", Name: "jwks", Needs: guardsClient, By: editable,
+		Is: secretBytes(func(c *Client) *[]byte { return &c.Keys }),
+	},
+	{
+		Go: "KeysURI", Name: "jwks_uri", Needs: guardsClient, By: editable,
+		Is: credential(func(c *Client) *string { return &c.KeysURI }),
+	},
+	{
+		Go: "CertThumbprints", Name: "tls_client_auth_thumbprints", Needs: guardsClient, By: editable,
+		Is: grantList(func(c *Client) *[]string { return &c.CertThumbprints }),
+	},
+	{
+		Go: "CertName", Name: "tls_client_auth_name", Needs: guardsClient, By: editable,
+		Is: credential(func(c *Client) *string { return &c.CertName }),
+	},
+	{
+		Go: "Protocol", Name: "protocol", By: AtCreation | BySource,
+		Is: plain(func(c *Client) *string { return &c.Protocol }),
+	},
+	{
+		Go: "Passwords", Name: "passwords", Needs: guardsClient, Audit: "client.passwords_changed", By: editable,
+		Is: plain(func(c *Client) *string { return &c.Passwords }),
+	},
+	{
+		Go: "RADIUS", Name: "radius", Needs: guardsClient, Audit: "client.radius_changed", By: editable,
+		Is: nested(func(c *Client) **RADIUSOptions { return &c.RADIUS }),
+	},
+	{Go: "Linux", Name: "linux", By: AtCreation | BySource, Is: plain(func(c *Client) *bool { return &c.Linux })},
+	{
+		Go: "Organization", Name: "organization", By: editable,
+		Is: plain(func(c *Client) *ID { return &c.Organization }),
+	},
+	{
+		Go: "SudoGroup", Name: "sudo_group", Needs: guardsClient, Audit: "client.sudo_group_changed", By: editable,
+		Is: credential(func(c *Client) *ID { return &c.SudoGroup }).as(IsPermission),
+	},
 	{
 		Go:      "Workload",
 		Name:    "workload",
 		Needs:   guardsClient,
 		Revokes: replacesWorkload,
 		Audit:   "client.workload_changed",
+		By:      editable,
+		Is: nested(func(c *Client) **Workload { return &c.Workload }).
+			as(IsCredential).
+			losingIf(replacesWorkload).
+			narrowedBy(narrowWorkload),
 	},
-	{Go: "WorkloadBearer", Name: "workload.bearer_token", Needs: guardsClient},
-	{Go: "SAML", Name: "saml", Needs: guardsClient},
+	{
+		Go:     "WorkloadBearer",
+		Name:   "workload.bearer_token",
+		Needs:  guardsClient,
+		By:     editable | BySite,
+		Secret: true,
+		Is:     plainList(func(c *Client) *[]byte { return &c.WorkloadBearer }),
+	},
+	{
+		Go: "SAML", Name: "saml", Needs: guardsClient, By: editable,
+		Is: nested(func(c *Client) **SAML { return &c.SAML }),
+	},
 
-	{Go: "ID"},
-	{Go: "CreatedAt"},
-	{Go: "UpdatedAt"},
-	{Go: "Version"},
-	{Go: "Hold"},
-	{Go: "Generation"},
-	{Go: "SessionsFrom"},
-	{Go: "LastUsed"},
-	{Go: "TotalRequests"},
-	{Go: "CacheLeaseSuspendedUntil"},
-	{Go: "SecretDigest"},
-	{Go: "SecretHash"},
-	{Go: "SealedSecret"},
-	{Go: "PreviousSealed"},
-	{Go: "PreviousDigest"},
-	{Go: "PreviousHash"},
-	{Go: "PreviousUntil"},
-	{Go: "OlderSecrets"},
-	{Go: "Registrant"},
-	{Go: "ManageDigest"},
-	{Go: "Fed"},
-	{Go: "SiteLock"},
+	{Go: "ID", By: AtCreation, Is: plain(func(c *Client) *ID { return &c.ID })},
+	{Go: "CreatedAt", By: AtCreation | BySource, Is: plain(func(c *Client) *Time { return &c.CreatedAt })},
+	{Go: "UpdatedAt", By: BySource | BySite, Is: plain(func(c *Client) *Time { return &c.UpdatedAt })},
+	{Go: "Version", By: BySite, Is: plain(func(c *Client) *uint64 { return &c.Version })},
+	{Go: "Hold", By: editable, Is: hold(func(c *Client) *Hold { return &c.Hold })},
+	{Go: "Generation", By: BySite, Is: plain(func(c *Client) *uint64 { return &c.Generation })},
+	{Go: "SessionsFrom", By: BySite, Is: plain(func(c *Client) *uint64 { return &c.SessionsFrom })},
+	{Go: "LastUsed", By: BySource | BySite, Is: plain(func(c *Client) *Time { return &c.LastUsed })},
+	{Go: "TotalRequests", By: BySource | BySite, Is: plain(func(c *Client) *int64 { return &c.TotalRequests })},
+	{
+		Go: "CacheLeaseSuspendedUntil", By: BySite,
+		Is: plain(func(c *Client) *Time { return &c.CacheLeaseSuspendedUntil }),
+	},
+	{
+		Go: "SecretDigest", By: BySource | BySite, Secret: true,
+		Is: secretBytes(func(c *Client) *[]byte { return &c.SecretDigest }).narrowedBy(narrowSecret),
+	},
+	{
+		Go: "SecretHash", By: BySource | BySite, Secret: true,
+		Is: credential(func(c *Client) *string { return &c.SecretHash }).narrowedBy(nil),
+	},
+	{
+		Go: "SealedSecret", By: BySource | BySite, Secret: true,
+		Is: plainList(func(c *Client) *[]byte { return &c.SealedSecret }),
+	},
+	{
+		Go: "PreviousSealed", By: BySource | BySite, Secret: true,
+		Is: plainList(func(c *Client) *[]byte { return &c.PreviousSealed }),
+	},
+	{
+		Go: "PreviousDigest", By: BySource | BySite, Secret: true,
+		Is: secretBytes(func(c *Client) *[]byte { return &c.PreviousDigest }),
+	},
+	{
+		Go: "PreviousHash", By: BySource | BySite, Secret: true,
+		Is: credential(func(c *Client) *string { return &c.PreviousHash }),
+	},
+	{
+		Go: "PreviousUntil", By: BySource | BySite,
+		Is: ordered(IsEndTime, func(c *Client) *Time { return &c.PreviousUntil }, endsGraceSooner),
+	},
+	{
+		Go: "OlderSecrets", By: BySource | BySite, Secret: true,
+		Is: nested(func(c *Client) *[]OldSecret { return &c.OlderSecrets }).
+			as(IsCredential).
+			losingIf(losesOlderSecret).
+			narrowedBy(narrowOlderSecrets),
+	},
+	{Go: "Registrant", By: editable, Is: plain(func(c *Client) *Registrant { return &c.Registrant })},
+	{
+		Go: "ManageDigest", By: editable | BySite, Secret: true,
+		Is: secretBytes(func(c *Client) *[]byte { return &c.ManageDigest }),
+	},
+	{Go: "Fed", By: editable, Is: plain(func(c *Client) *bool { return &c.Fed })},
+	{
+		Go: "SiteLock",
+		Is: plain(func(c *Client) *SiteLock { return &c.SiteLock }).as(IsRestriction).losingIf(locksAtSite),
+	},
 }
+
+// changesAudience knows that an empty list stands for the issuer.
+func changesAudience(old, next *Client) bool {
+	return len(old.Audiences) == 0 || losesAudience(old, next)
+}
+
+func narrowAudiences(c, wanted *Client) {
+	if both := common(c.Audiences, wanted.Audiences); len(both) > 0 {
+		c.Audiences = both
+	}
+}
+
+// allowsFewerPeople reads both lists, because the client admits everybody only while both are empty.
+func allowsFewerPeople(old, next *Client) bool {
+	return allowsFewer(slices.Concat(old.AllowedRoles, old.AllowedGroups), slices.Concat(next.AllowedRoles, next.AllowedGroups))
+}
+
+func narrowAllowedPeople(c, wanted *Client) {
+	roles, groups := common(c.AllowedRoles, wanted.AllowedRoles), common(c.AllowedGroups, wanted.AllowedGroups)
+	if !c.Restricted() {
+		c.AllowedRoles, c.AllowedGroups = wanted.AllowedRoles, wanted.AllowedGroups
+	} else if len(roles)+len(groups) > 0 {
+		c.AllowedRoles, c.AllowedGroups = roles, groups
+	}
+}
+
+func narrowGrants(c, wanted *Client) {
+	both := dropMatching(GrantTypes, func(grant string) bool { return !c.AllowsGrant(grant) || !wanted.AllowsGrant(grant) })
+	if losesGrantType(c, wanted) && len(both) > 0 { // an empty list is stored as none, which allows the default ones
+		c.Grants = slices.Clone(both)
+	}
+}
+
+func narrowWorkload(c, wanted *Client) {
+	if replacesWorkload(c, wanted) {
+		c.Workload = nil
+	}
+}
+
+func narrowSecret(c, wanted *Client) {
+	if c.SecretHash != wanted.SecretHash || !slices.Equal(c.SecretDigest, wanted.SecretDigest) {
+		c.SecretHash, c.SecretDigest = WithheldHash, nil
+	}
+}
+
+func endsGraceSooner(old, next Time) bool { return next < old }
+
+func keptOlderSecrets(old, next *Client) []OldSecret {
+	return dropMatching(old.OlderSecrets, func(s OldSecret) bool {
+		return !slices.ContainsFunc(next.OlderSecrets, func(other OldSecret) bool { return reflect.DeepEqual(s, other) })
+	})
+}
+
+func losesOlderSecret(old, next *Client) bool {
+	return len(keptOlderSecrets(old, next)) < len(old.OlderSecrets)
+}
+
+func narrowOlderSecrets(c, wanted *Client) { c.OlderSecrets = keptOlderSecrets(c, wanted) }
+
+func locksAtSite(old, next *Client) bool { return old.SiteLock == 0 && next.SiteLock != 0 }

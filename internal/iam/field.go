@@ -2,7 +2,6 @@ package iam
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 	"strings"
 )
@@ -11,6 +10,16 @@ import (
 type Field[R any] struct {
 	Go   string // its name in the row
 	Name string // its name in the API; "" if no spec sets it
+	// Is and By are required for users and clients: see Compare, Narrow and Protect.
+	Is Meaning[R]
+	By Writer
+	// Secret keeps the value from being shown.
+	Secret bool
+	// Loss is the weight of a user's loss in this field.
+	Loss Loss
+	// Undone is the kind as which a restore lists the loss of a user's permission or restriction. It is "" if the
+	// restore needs more than the field to tell.
+	Undone UndoneKind
 	// Needs is the permission that a change requires in addition to the right to edit such rows.
 	Needs Need
 	// When limits Needs to some changes. If it is nil, Needs applies to all changes.
@@ -54,10 +63,8 @@ func (n Need) Check(by Permissions, action string) error {
 
 // Differences names the fields in which two rows differ. An empty list is the same as none.
 func (fields Fields[R]) Differences(old, next *R) (names []string) {
-	for _, f := range fields {
-		a, b := reflect.ValueOf(old).Elem().FieldByName(f.Go), reflect.ValueOf(next).Elem().FieldByName(f.Go)
-		empty := a.Kind() == reflect.Slice && a.Len()+b.Len() == 0
-		if f.Name != "" && !empty && !reflect.DeepEqual(a.Interface(), b.Interface()) {
+	for i := range fields {
+		if f := &fields[i]; f.Name != "" && f.differs(old, next) {
 			names = append(names, f.Name)
 		}
 	}
@@ -93,4 +100,6 @@ func Without[T comparable](all, some []T) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(one T) bool { return slices.Contains(some, one) })
 }
 
-func losesAny[T comparable](old, next []T) bool { return len(Without(old, next)) > 0 }
+func losesAny[T comparable](old, next []T) bool {
+	return slices.ContainsFunc(old, func(one T) bool { return !slices.Contains(next, one) })
+}

@@ -29,6 +29,7 @@ func checkClassified[R any](t *testing.T, table iam.Fields[R]) {
 }
 
 func TestEveryFieldIsClassified(t *testing.T) {
+	checkClassified(t, iam.UserFields)
 	checkClassified(t, iam.ClientFields)
 	checkClassified(t, iam.RoleFields)
 	checkClassified(t, iam.GroupFields)

@@ -14,6 +14,20 @@ const (
 	HoldOrganization Hold = "organization"
 )
 
+// strength is higher for a hold that fewer may lift.
+func (h Hold) strength() int {
+	switch h {
+	case "":
+		return 0
+	case HoldHelpDesk, HoldOrganization:
+		return 1
+	case HoldLockedDown:
+		return 3
+	default:
+		return 2
+	}
+}
+
 // SourceMayEnable tells whether SCIM or an import may enable the user or client.
 func (h Hold) SourceMayEnable() bool { return h == "" }
 
