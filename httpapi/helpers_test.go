@@ -229,6 +229,7 @@ func (s *stack) build(dir string) httpapi.Config {
 		Limiter:  quorum.New(quorum.Config{Now: iam.Now}),
 	}
 
+	replica.AskOwner = people.FollowDirectory
 	web := secret.NewWebSealer(shared)
 	people.Passkeys = &mfa.Passkeys{State: replica, Settings: v.Settings, Web: web, Now: iam.Now}
 	s.addIDTokenKey(sealer)

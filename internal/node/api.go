@@ -63,6 +63,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 		HasRADIUSClients: func() bool { return len(memory.RADIUSClients()) > 0 },
 	}
 
+	replica.AskOwner = people.FollowDirectory
 	n.resumeMail(people.Letters(), keys)
 
 	administration := accounts.New(people)

@@ -11,6 +11,9 @@ func (s *State) Propose(ctx context.Context, o fsm.Origin, cmd fsm.Command) (fsm
 	if err := s.checkNewNames(ctx, cmd); err != nil {
 		return fsm.Result{}, err
 	}
+	if err := s.askOwner(ctx, cmd); err != nil {
+		return fsm.Result{}, err
+	}
 	if c, records := cmd.(fsm.SourceRecorder); records && o.Source != 0 {
 		c.RecordSource(o.Source)
 	}

@@ -10,6 +10,7 @@ import (
 	"context"
 
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -24,6 +25,9 @@ type State struct {
 	Lease func(context.Context, lease.Consistency) (lease.Reading, error)
 	// Applied returns the index of the last log entry that this node has applied. If it is nil, no Memo keeps anything.
 	Applied func() uint64
+	// AskOwner refuses a person for whom the owner of their account no longer vouches. Propose calls it before each
+	// command that lets somebody in. It is nil in a rehearsal.
+	AskOwner func(ctx context.Context, user iam.ID) error
 }
 
 // Read calls fn with this node's copy of the state.

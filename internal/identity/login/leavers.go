@@ -162,9 +162,8 @@ func (s *Service) recordAnswer(ctx context.Context, answer *fsm.FollowDirectory,
 	return user, newPassword, err
 }
 
-// FollowDirectory must be called before anything is issued on the basis of an earlier login. If a directory owns the
-// account, it updates the roles, and refuses a user who has left or has a new password. Sessions continue while the
-// directory is unreachable.
+// FollowDirectory is state.State.AskOwner. If a directory owns the account, it updates the roles, and refuses a user who
+// has left or has a new password. Sessions continue while the directory is unreachable.
 func (s *Service) FollowDirectory(ctx context.Context, id iam.ID) error {
 	user, linked, err := state.Get(s.State, func(r *store.Reader) (iam.User, bool) {
 		if len(r.LinksOf(id)) == 0 {

@@ -107,12 +107,6 @@ func (s *Service) checkApplication(ctx context.Context, a Attempt) (*iam.Client,
 
 // admitWithoutSession admits a user whose proofs were right. It waits for the log only to spend a code or to replace a weak hash.
 func (s *Service) admitWithoutSession(ctx context.Context, a Attempt, signIn *fsm.RecordSignIn) error {
-	if a.Token != "" { // the directory was last asked minutes ago
-		if err := s.FollowDirectory(ctx, signIn.User); err != nil {
-			return err
-		}
-	}
-
 	if len(signIn.Proofs) > 1 || signIn.Proofs[0].Rehashed != "" {
 		a.Origin.Actor = signIn.User.String()
 		_, err := s.State.Propose(ctx, a.Origin, signIn)

@@ -10,6 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -25,6 +26,7 @@ func (s *Service) issue(ctx context.Context, a authorization) (Answer, error) {
 	if err := s.followDirectory(ctx, a); err != nil {
 		return Answer{}, err
 	}
+	ctx = state.WithOwnerAsked(ctx)
 
 	// Service tokens and exchanged tokens write nothing to the log.
 	if a.commit == nil {
@@ -73,6 +75,7 @@ func (s *Service) issue(ctx context.Context, a authorization) (Answer, error) {
 }
 
 // followDirectory updates an account that an LDAP directory owns, and refuses a user who may no longer sign in there.
+// Propose would ask too late for the claims, and not at all for an exchange.
 func (s *Service) followDirectory(ctx context.Context, a authorization) error {
 	user, ok := a.user()
 	if !ok {

@@ -2,6 +2,7 @@ package oauth
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -188,14 +189,12 @@ func (s *Service) noteProxyUse(ctx context.Context, client *iam.Client, session 
 	}
 
 	_, err, _ := s.proxyUses.Do(session.ID.String(), func() (any, error) {
-		if err := s.Login.FollowDirectory(ctx, session.UserID); err != nil {
+		use := &fsm.UseProxySession{Session: session.ID, ExpiresAt: s.sessionEnd(client)}
+		_, err := s.State.Propose(ctx, loginOrigin(fsm.Origin{}, session.UserID), use)
+		if errors.As(err, new(state.OwnerError)) {
 			return nil, err
 		}
-
-		// A failure is ignored, so that a cluster that cannot write still lets people in.
-		use := &fsm.UseProxySession{Session: session.ID, ExpiresAt: s.sessionEnd(client)}
-		_, _ = s.State.Propose(ctx, loginOrigin(fsm.Origin{}, session.UserID), use)
-		return nil, nil
+		return nil, nil // a cluster that cannot write still lets people in
 	})
 	return err
 }

@@ -143,11 +143,6 @@ func (s *Service) startBrowser(
 ) (*iam.Browser, string, error) {
 	o.Diagnosis.About(user)
 
-	// The first factor may be minutes old, and the directory may have disabled the user since then.
-	if err := s.Login.FollowDirectory(ctx, user); err != nil {
-		return nil, "", err
-	}
-
 	o.Actor = user.String()
 	o.RequestID = iam.ID{}
 

@@ -67,10 +67,6 @@ func (s *Service) Issue(ctx context.Context, o fsm.Origin, deviceCode, publicKey
 // admit checks the access rules before the command does so again, so that a refusal appears in the user's history with
 // its reason.
 func (s *Service) admit(ctx context.Context, o fsm.Origin, approved iam.DeviceRequest) error {
-	if err := s.OAuth.Login.FollowDirectory(ctx, approved.User); err != nil {
-		return err
-	}
-
 	var decision access.Decision
 	var client *iam.Client
 	err := s.Keys.State.ReadLatest(ctx, func(r *store.Reader) error {

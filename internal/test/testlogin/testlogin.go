@@ -29,6 +29,7 @@ func New(t *testing.T) (*teststate.State, *login.Service) {
 		Hasher:   secret.NewHasher(secret.HasherConfig{Params: secret.Params{MemoryKiB: 128, Passes: 2, Lanes: 1}}),
 	}
 
+	people.State.AskOwner = people.FollowDirectory
 	t.Cleanup(func() {
 		if err := people.Close(context.Background()); err != nil {
 			t.Error(err)
