@@ -25,7 +25,7 @@ func CheckAgent(before Moment, after *store.Reader, agent iam.Agent, person iam.
 	return o.within(actionRule{verb: "%s"}).refusal("make this change")
 }
 
-// obstacleToRow has no case for the rows that only keep track of other changes, such as audit entries and marks.
+// obstacleToRow refuses every type of row that it does not know.
 func (a *Actor) obstacleToRow(after *store.Reader, c store.Change) *obstacle {
 	before := a.at.State
 
@@ -53,15 +53,40 @@ func (a *Actor) obstacleToRow(after *store.Reader, c store.Change) *obstacle {
 	case iam.Client:
 		old, _ := before.Client(row.ID)
 		return beyondAgentIf(c.Deleted || !sameRow(old, row), "applications are common to all organizations")
-	case iam.Role, iam.Scope, iam.Provider, iam.Settings, iam.Epoch, iam.Key, iam.Stream, iam.Look, iam.Site,
-		iam.SiteProfile, iam.Import:
-		return beyondAgent("it concerns more than your organization")
 	}
 
 	if owner, isOwned := ownerOfRow(c.Row); isOwned {
 		return a.obstacleToOwnedRow(after, owner, c)
 	}
-	return nil
+
+	isAllowed := onlyKeepsTrack(c.Row)
+	if !after.EntryVersion().Has(iam.OneWayToChange) {
+		isAllowed = !wasBeyondAgents(c.Row)
+	}
+	return beyondAgentIf(!isAllowed, "it concerns more than your organization")
+}
+
+// onlyKeepsTrack tells whether a row follows from the changes of other rows, which are checked.
+func onlyKeepsTrack(row any) bool {
+	switch row := row.(type) {
+	case iam.AuditEntry, iam.Activity, iam.RuleMarks, iam.MadeCredential, iam.Imported,
+		iam.Sweep, iam.Review, iam.PastAccess, iam.LogoutNotice, iam.LegacySession, iam.SpentCode,
+		iam.PosixIdentity, iam.PosixState, iam.Withdrawal, iam.SitePerson, iam.BlockedNames, iam.DormantAccount:
+		return true
+	case iam.Revocation:
+		return row.Kind != iam.RevokedClient
+	}
+	return false
+}
+
+// wasBeyondAgents lists the rows that agents can't write before iam.OneWayToChange.
+func wasBeyondAgents(row any) bool {
+	switch row.(type) {
+	case iam.Role, iam.Scope, iam.Provider, iam.Settings, iam.Epoch, iam.Key, iam.Stream, iam.Look, iam.Site,
+		iam.SiteProfile, iam.Import:
+		return true
+	}
+	return false
 }
 
 // ownerOfRow returns the user or client whose credential or session a row is.
