@@ -19,10 +19,11 @@ type AuditEvent struct {
 	// The name of the user or client that caused the event. Absent if that user or client no longer exists.
 	ActorName string `json:"actor_name,omitzero"`
 	Target    string `json:"target"` // The user or resource that the event is about.
-	// The name of the user, client, role or scope that the event is about. Absent if that resource no longer exists.
+	// The name of the user or resource that the event is about. Absent for a deleted user.
 	TargetName string `json:"target_name,omitzero"`
 	Result     string `json:"result"` // Either `success` or `refused`.
 	// For a refusal, its error code. For a change of permissions, what was added and removed, such as "+admin -user".
+	// For the deletion of a resource, its name, such as "name=shop".
 	Reason    string `json:"reason"`
 	IPAddress string `json:"ip_address"` // The IP address from which the request came.
 	UserAgent string `json:"user_agent"` // The browser or program that sent the request.

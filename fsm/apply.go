@@ -75,7 +75,7 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 	m.Agent = agentOfCommand(tx, m)
 	event := subjectOf(tx, m, cmd)
 	changedFields := watchFields(tx, event.Event)
-	begun := tx.Changed()
+	m.begun = tx.Changed()
 	value, err := applyWithSites(tx, m, cmd)
 	var refusal *iam.Error
 	if err != nil && !errors.As(err, &refusal) {
@@ -123,7 +123,7 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 
 	event.notes = notesOf(tx, m, cmd, value, refusal)
 	event.notes.Provider = providerInAudit(tx, m, cmd)
-	announceLostSessions(tx, m, auditEntryOf(m, event, refusal), tx.ChangesSince(begun))
+	announceLostSessions(tx, m, auditEntryOf(m, event, refusal), tx.ChangesSince(m.begun))
 	record(tx, m, event, refusal)
 	return response, nil
 }
@@ -245,6 +245,7 @@ func outcomeRevoked(cmd Command, past store.Outcome) bool {
 // record writes the audit entry of a command.
 func record(tx *store.Tx, m Meta, e subject, refusal *iam.Error) {
 	if e.Type != "" {
+		e.change = cmp.Or(e.change, nameOfDeleted(tx, m, e.Event))
 		tx.AppendAudit(auditEntryOf(m, e, refusal))
 	}
 }

@@ -79,6 +79,21 @@ func subjectOf(tx *store.Tx, m Meta, cmd Command) subject {
 	return s
 }
 
+// nameOfDeleted returns the reason for an entry about a deletion, which is then the only place that has the row's name.
+func nameOfDeleted(tx *store.Tx, m Meta, e Event) string {
+	if !strings.HasSuffix(e.Type, ".deleted") || e.Type == "user.deleted" || !m.Version.Has(iam.OneWayToChange) {
+		return ""
+	}
+
+	target, _ := iam.ParseID(e.Target) // no row has the zero id
+	for _, c := range slices.Backward(tx.ChangesSince(m.begun)) {
+		if id, name := iam.AuditName(c.Row); c.Deleted && id == target && name != "" {
+			return iam.ReasonOfDeletion(name)
+		}
+	}
+	return ""
+}
+
 // watchFields reads the row that an audit event is about, before the command is applied. It returns a function that
 // lists the fields that have changed since, for the audit entry's reason. It returns nil for other events, and for
 // new rows.

@@ -76,6 +76,8 @@ type Meta struct {
 	suspendsKeys bool
 	// feedBegan is the log index of BeginFeed, in the steps that apply the feed; see indexForReviews.
 	feedBegan uint64
+	// begun is store.Tx.Changed before the command. Earlier changes belong to other entries of the batch.
+	begun int
 	// importNotes mark each audit entry that an import causes.
 	importNotes iam.AuditNotes
 }

@@ -32,7 +32,7 @@ func (a *API) auditRoutes() []engine.Route {
 				Success: "One page of events.",
 				Sorts:   []string{"sequence"},
 				Text: "To find a person's events, use the parameter `user`. The parameter `search` finds any text, and the names of " +
-					"users, clients, groups, roles and scopes. Unless its text is an ID, it reads at most 20,000 events for each page.\n\n" +
+					"users, clients, groups and other resources. Unless its text is an ID, it reads at most 20,000 events for each page.\n\n" +
 					"Each event contains the hash of the previous event. The command `keystone audit verify` uses these hashes to detect changed or removed events.",
 				Query: auditFilters,
 			},

@@ -65,7 +65,7 @@ var auditFilters = []engine.Parameter{
 	},
 	{
 		Name:   "target",
-		Text:   "Only events about this target: an ID, a `client_id`, or the name of a user, group, role or scope.",
+		Text:   "Only events about this target: an ID, a `client_id`, or a name, such as that of a user, group or provider.",
 		Schema: engine.Object{{"type", "string"}},
 	},
 	{

@@ -8,10 +8,10 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Events converts audit entries and adds the current name for each ID. The log stores no names, because it is immutable and users have a
-// right to be forgotten.
+// Events converts audit entries and adds the current name for each ID. The log stores no names of users, because it is
+// immutable and users have a right to be forgotten.
 func Events(r *store.Reader, entries []iam.AuditEntry) []api.AuditEvent {
-	names := map[string]string{}
+	names, searched := map[string]string{}, map[string]bool{}
 	named := func(ref string) string {
 		name, known := names[ref]
 		if !known {
@@ -23,6 +23,11 @@ func Events(r *store.Reader, entries []iam.AuditEntry) []api.AuditEvent {
 
 	events := make([]api.AuditEvent, len(entries))
 	for i, e := range entries {
+		if named(e.Target) == "" && IsOfType(e, aboutDeletable) && !searched[e.Target] {
+			searched[e.Target] = true
+			names[e.Target] = cmp.Or(e.DeletedName(), deletedName(r, e.Target))
+		}
+
 		events[i] = Event(e)
 		events[i].ActorName, events[i].TargetName = named(e.Actor), named(e.Target)
 		annotate(&events[i], e, named)
@@ -69,46 +74,4 @@ func Event(e iam.AuditEntry) api.AuditEvent {
 		out.SessionID = e.Session.String()
 	}
 	return out
-}
-
-// nameOf returns the name of the resource that ref identifies, or "". For a session it returns the user's name. Users and clients get their
-// unique names, because they can choose any display name, such as "The operator".
-func nameOf(r *store.Reader, ref string) string {
-	if client, ok := r.ClientByClientID(iam.ActorClientID(ref)); ok {
-		return client.ClientID
-	}
-
-	id, err := iam.ParseID(ref)
-	if err != nil || id.IsZero() {
-		return ""
-	}
-
-	user, known := r.User(id)
-	if session, ok := r.Session(id); ok && !known {
-		user, known = r.User(session.UserID)
-	}
-	if known {
-		return user.Username
-	}
-	if client, ok := r.Client(id); ok {
-		return client.ClientID
-	}
-	if role, ok := r.Role(id); ok {
-		return role.Name
-	}
-	if group, ok := r.Group(id); ok {
-		return group.Name
-	}
-	if provider, ok := r.Provider(id); ok {
-		return provider.Name
-	}
-	if stream, ok := r.Stream(id); ok {
-		return cmp.Or(stream.Title, stream.URL)
-	}
-	if site, ok := r.Site(id); ok {
-		return site.Name
-	}
-
-	scope, _ := r.Scope(id)
-	return scope.Name
 }

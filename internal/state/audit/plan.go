@@ -20,7 +20,7 @@ func (q *Query) plan() plan {
 	p.require(store.AuditTerms(store.AuditRequest, q.Request))
 	p.require(termsOfUser(q.User, store.AuditTarget, store.AuditUser))
 	p.require(termsOfUser(q.Person, store.AuditActor, store.AuditTarget, store.AuditUser))
-	p.require(store.AuditTerms(store.AuditTarget, q.Target, q.TargetID))
+	p.require(store.AuditTerms(store.AuditTarget, q.Target), store.AuditTerms(store.AuditTarget, q.OtherTargets...))
 	p.requireActor(q)
 	p.requireSearch(q)
 	p.require(store.AuditTerms(store.AuditClient, q.Client))

@@ -14,16 +14,17 @@ type Query struct {
 	Types    []string // any of these: exact types, or prefixes that end with a star, such as user.*
 	Actor    string
 	Target   string
-	// ActorID and TargetID are accepted as well as Actor and Target, if those are names; see ResolveNames.
-	ActorID, TargetID string
-	Result            string
-	User              iam.ID   // whom an entry is about, as its target or in its notes
-	Person            iam.ID   // like User, but also as the actor
-	Client            string   // the client_id of the application
-	Request           string   // the id of a request
-	View              View     // an entry that is found by its request id is shown in every view
-	Search            string   // part of any text of an entry, in any letter case
-	Named             []string // sorted IDs of actors and targets that also match Search
+	// ActorID and OtherTargets are accepted as well as Actor and Target; see ResolveNames.
+	ActorID      string
+	OtherTargets []string
+	Result       string
+	User         iam.ID   // whom an entry is about, as its target or in its notes
+	Person       iam.ID   // like User, but also as the actor
+	Client       string   // the client_id of the application
+	Request      string   // the id of a request
+	View         View     // an entry that is found by its request id is shown in every view
+	Search       string   // part of any text of an entry, in any letter case
+	Named        []string // sorted IDs of actors and targets that also match Search
 
 	Oldest bool   // the oldest first
 	After  uint64 // continue after this sequence number
@@ -59,7 +60,7 @@ func (q *Query) matches(e iam.AuditEntry) bool {
 		return false
 	case q.Actor != "" && !e.IsActor(q.Actor) && (q.ActorID == "" || e.Actor != q.ActorID):
 		return false
-	case q.Target != "" && e.Target != q.Target && (q.TargetID == "" || e.Target != q.TargetID):
+	case q.Target != "" && e.Target != q.Target && !slices.Contains(q.OtherTargets, e.Target):
 		return false
 	case q.Client != "" && e.Notes.Client != q.Client, q.Request != "" && !hasRequest(e, q.Request):
 		return false

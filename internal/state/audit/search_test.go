@@ -113,7 +113,7 @@ func drawQuery(t *rapid.T) Query {
 	filters := []func(){
 		func() { q.Actor = someone.String() },
 		func() { q.Actor = "app1" },
-		func() { q.Target, q.TargetID = "ann", someone.String() },
+		func() { q.Target, q.OtherTargets = "ann", []string{someone.String()} },
 		func() { q.User = someone },
 		func() { q.Person = someone },
 		func() { q.Client = "app2" },

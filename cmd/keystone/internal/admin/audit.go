@@ -35,7 +35,7 @@ func auditFilters(cmd *cobra.Command, q *client.AuditQuery) {
 	flags.StringVar(&q.Actor, "actor", "", "only events caused by this actor: a username, a user ID or a client_id. "+
 		"Use \"operator\" for commands that were run through a node's Unix socket, and \"system\" for Keystone's own actions")
 
-	flags.StringVar(&q.Target, "target", "", "only events about this user, group, role, scope or client. Give the name, or Keystone's internal ID. For a client, you can also give the client_id")
+	flags.StringVar(&q.Target, "target", "", "only events about this user, client, group or other resource. Give its name, its client_id or its ID")
 	flags.StringVar(&q.Result, "result", "", "only events with this result: \"success\" or \"refused\"")
 	flags.StringVar(&q.ClientID, "client", "", "only sign-ins, sessions and refusals at the application with this client_id")
 	flags.StringVar(&q.RequestID, "request", "", "only events of the request with this ID; Keystone's error pages show the request ID")
