@@ -58,7 +58,7 @@ func countToken(tx *store.Tx, m Meta, s *iam.Session, used iam.Time) {
 	if used.Truncate(time.Hour) != m.At.Truncate(time.Hour) {
 		u, ok := tx.User(s.UserID)
 		if ok && seen(m, &u, &more) {
-			tx.PutUser(u)
+			touchUser(tx, u)
 		}
 		s.LoadTest = u.LoadTest
 	}

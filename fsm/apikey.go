@@ -180,7 +180,7 @@ func noteOwnerActive(tx *store.Tx, m Meta, k iam.APIKey) {
 	}
 	var more iam.Activity
 	if u, ok := tx.User(k.Owner); ok && seen(m, &u, &more) {
-		tx.PutUser(u)
+		touchUser(tx, u)
 		countUserActivity(tx, m, u.LoadTest, more)
 	}
 }

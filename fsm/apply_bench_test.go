@@ -150,3 +150,31 @@ func BenchmarkImport(b *testing.B) {
 		b.ReportMetric(float64(b.N*size)/b.Elapsed().Seconds(), "rows/s")
 	})
 }
+
+// BenchmarkUpdateUser is what a batch of updates costs, which disable and enable people in turn.
+func BenchmarkUpdateUser(b *testing.B) {
+	const size = 64
+	m := newMachine(b, b.TempDir())
+	m.do(initialize())
+
+	people := make([]iam.User, size)
+	for i := range people {
+		people[i] = person(1+i, fmt.Sprint("person-", i), roleUser)
+		m.do(&CreateUser{User: people[i]})
+	}
+
+	batch := make([]*raft.Log, size)
+	b.ReportAllocs()
+
+	for b.Loop() {
+		for i := range people {
+			people[i].Active = !people[i].Active
+			batch[i] = m.entry(Origin{RequestID: iam.NewID()}, &UpdateUser{User: people[i]})
+		}
+
+		m.fsm.ApplyBatch(batch)
+		m.changes = nil
+	}
+
+	b.ReportMetric(float64(b.N*size)/b.Elapsed().Seconds(), "commands/s")
+}

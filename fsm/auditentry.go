@@ -153,31 +153,7 @@ func differingFields[R any](fields iam.Fields[R]) func(old, next *R) []string {
 }
 
 func differingUserFields(old, next *iam.User) []string {
-	names := old.Differences(next.Profile)
-	for _, f := range []struct {
-		name    string
-		differs bool
-	}{
-		{"username", old.Username != next.Username},
-		{"email", old.Email != next.Email},
-		{"is_verified", old.Verified != next.Verified},
-		{"is_active", old.Active != next.Active},
-		{"is_superuser", old.Superuser != next.Superuser},
-		{"is_outsider", old.Outsider != next.Outsider},
-		{"organization", isMoved(*old, *next)},
-		{"roles", !slices.Equal(old.Roles, next.Roles)},
-		{"groups", !slices.Equal(old.Groups, next.Groups)},
-		{"expires_at", old.ExpiresAt != next.ExpiresAt},
-		{"must_change_password", old.MustChangePassword != next.MustChangePassword},
-		{"external_id", old.ExternalID != next.ExternalID},
-		{"userName", old.DirectoryName != next.DirectoryName},
-		{"owner", old.OwningDirectory != next.OwningDirectory || old.Ownership.Provider != next.Ownership.Provider},
-	} {
-		if f.differs {
-			names = append(names, f.name)
-		}
-	}
-	return names
+	return iam.UserFields.Compare(old, next).Names()
 }
 
 // boundedNotes cuts the texts, so that a full batch of refusals fits into one command.

@@ -79,7 +79,7 @@ func marked(name string, was, is bool) []string {
 }
 
 // grantedToUser records how the rights of a user changed. For a new user, it leaves out the default role.
-func grantedToUser(tx *store.Tx, m Meta, was, is iam.User) {
+func grantedToUser(tx *store.Tx, m Meta, was, is iam.User, reason string) {
 	id := is.ID.String()
 	roles := difference(was.Roles, is.Roles, roleName(tx))
 	settings, _ := tx.Settings()
@@ -89,15 +89,15 @@ func grantedToUser(tx *store.Tx, m Meta, was, is iam.User) {
 		kind := map[bool]string{true: "user.enabled", false: "user.disabled"}[is.Active]
 
 		activity := marked("active", was.Active, is.Active)
-		if is.Active && !was.Active && m.falseAlarm {
-			activity = append(activity, falseAlarm)
+		if is.Active != was.Active && reason != "" {
+			activity = append(activity, reason)
 		}
 		if is.Active && !was.Active && (is.Blocked || staysShutOut(tx, is)) {
 			activity = append(activity, StillShutOut)
 		}
 
 		granted(tx, m, kind, id, activity)
-		if iam.Fold(was.Email) != iam.Fold(is.Email) { // whoever reads its mail can reset the password
+		if changesMailbox(was, is) { // whoever reads its mail can reset the password
 			granted(tx, m, "user.email_changed", id, []string{"email"})
 		}
 	}

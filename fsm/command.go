@@ -70,8 +70,6 @@ type Meta struct {
 	cause iam.Cause
 	// inferred says that nobody is known to have decided a loss of roles or groups; see doubtKeys.
 	inferred bool
-	// falseAlarm is UpdateUser.FalseAlarm.
-	falseAlarm bool
 	// suspendsKeys says that API keys and device passwords are suspended instead of removed; see feeding.signingOut.
 	suspendsKeys bool
 	// feedBegan is the log index of BeginFeed, in the steps that apply the feed; see indexForReviews.

@@ -119,8 +119,7 @@ func (c *FollowDirectory) apply(tx *store.Tx, m Meta) (any, error) {
 
 		u.LeftDirectory = c.Left
 		u.OwningDirectory = owner.Directory
-		u.UpdatedAt, u.Version = m.At, m.Index
-		tx.PutUser(u)
+		putChangedUser(tx, m, u, byCommand)
 	}
 
 	if newPassword {
@@ -294,7 +293,7 @@ func withdrawOwner(tx *store.Tx, m Meta, user, provider iam.ID) {
 
 	if u.OwningDirectory != owner.Directory {
 		u.OwningDirectory = owner.Directory
-		tx.PutUser(u)
+		touchUser(tx, u)
 	}
 }
 

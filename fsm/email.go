@@ -89,18 +89,19 @@ func (c *ChangeEmail) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 
+	old := u
 	u.Email = t.Email
 	if err := checkNames(tx, u); err != nil {
 		return nil, err
 	}
 
-	u.Verified, u.UpdatedAt, u.Version = true, m.At, m.Index
+	u.Verified = true
 	if !m.Version.Predates(iam.MailboxesAreClaimed) && !c.ByHolder && !isSignedIn(tx, m, u.ID, c.Browser) {
 		u.Verified, u.Holder = false, iam.HolderUnknown
 	}
 
 	withdrawMailbox(tx, m, u.ID, c.Browser)
-	tx.PutUser(u)
+	changeUser(tx, m, old, u, byThoroughCommand)
 	return nil, nil
 }
 
@@ -156,8 +157,7 @@ func doubtAddress(tx *store.Tx, m Meta, u iam.User) {
 	u.Holder = iam.HolderRecovered
 	u.Verified = false
 	u.MustConfirm = false // the owner must be able to sign in, to correct the address
-	u.UpdatedAt, u.Version = m.At, m.Index
-	tx.PutUser(u)
+	putChangedUser(tx, m, u, byCommand)
 	dropTickets(tx, u.ID)
 }
 

@@ -186,8 +186,7 @@ func (c *ConfirmEmail) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	u.Verified, u.MustConfirm = true, false
-	u.UpdatedAt, u.Version = m.At, m.Index
-	tx.PutUser(u)
+	putChangedUser(tx, m, u, byCommand)
 	tx.DeleteTicket(iam.VerifyEmail, u.ID)
 	return removed, nil
 }

@@ -259,8 +259,8 @@ func (c *ResetFactors) apply(tx *store.Tx, m Meta) (any, error) {
 
 func setAwaitsFactor(tx *store.Tx, m Meta, user iam.ID, awaits bool) {
 	if u, _ := tx.User(user); u.AwaitsFactor != awaits {
-		u.AwaitsFactor, u.UpdatedAt, u.Version = awaits, m.At, m.Index
-		tx.PutUser(u)
+		u.AwaitsFactor = awaits
+		putChangedUser(tx, m, u, byCommand)
 	}
 }
 

@@ -172,7 +172,7 @@ func (c *AddFactor) spendCode(tx *store.Tx, u iam.User) {
 
 	if purpose == iam.EmailCode && !u.Verified {
 		u.Verified, u.MustConfirm = true, false
-		tx.PutUser(u)
+		touchUser(tx, u)
 		tx.DeleteTicket(iam.VerifyEmail, u.ID)
 	}
 }

@@ -50,23 +50,29 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	u := f.userOf(memo.ID, row, old, !exists || was.PasswordChangedAt != row.PasswordChangedAt)
 	f.freeNames(u)
 	sinceLastSeen := f.sinceLastFeedOf(u.ID)
+	why := byFeed
 	if exists {
+		why.inferred = row.Losses.OnlyInferredSince(was.Losses) || f.noActSince(was.Losses.Decided, row.Losses.Decided)
 		hadFactor := HasSecondFactor(&tx.Reader, u.ID)
 		f.withdrawFromUser(old, u, was, *memo)
 		u.AwaitsFactor = u.AwaitsFactor || (hadFactor && f.lacksFactorForSite(u))
 	} else {
+		why.spares |= auditing // a first feed would flood the audit log
 		sinceLastSeen.welcomeBack(&u, *memo)
 	}
 
 	f.followSuspension(&u, row)
-	tx.PutUser(u)
+	u = changeUser(tx, m, old, u, why)
 	f.putPosix(u.ID, false, row.Posix)
 	f.putPasskeys(u.ID, row.Passkeys, was.Passkeys)
 	f.putSSHKeys(row.SSHKeys, was, *memo)
 
 	if exists {
-		f.followLosses(old, u, was.Losses, row.Losses)
-		grantedToUser(tx, m, old, u)
+		followFeedAfterKeys(tx, m, old, u, why, func() {
+			if row.Losses.Decided != was.Losses.Decided { // it may concern a dormant client, whose keys count as ended
+				removeEndedAPIKeys(tx, m, u.ID)
+			}
+		})
 	}
 
 	sinceLastSeen.followPersonLapses(old, u, row.Lapses)
@@ -125,8 +131,6 @@ func (f feeding) userOf(id iam.ID, row iam.FedUser, old iam.User, newPassword bo
 	if newPassword && !iam.LockHasNoEnd(u.LockedUntil) {
 		u.LockedUntil = 0
 	}
-
-	u.UpdatedAt, u.Version = f.m.At, f.m.Index
 	return u
 }
 
@@ -149,8 +153,7 @@ func (f feeding) withTimedMemberships(u iam.User, timed []iam.FedMembership) iam
 func (f feeding) freeNames(u iam.User) {
 	tx := f.tx
 	move := func(other iam.User, was, is string) {
-		other.UpdatedAt, other.Version = f.m.At, f.m.Index
-		tx.PutUser(other)
+		putChangedUser(tx, f.signOutMeta(), other, byDisplacement)
 		f.displace(iam.FedKindUser, other.ID, other.Fed, was, is)
 	}
 	if other, taken := tx.UserByUsername(u.Username); taken && other.ID != u.ID {
@@ -158,12 +161,13 @@ func (f feeding) freeNames(u iam.User) {
 		move(other, "username", "username") // the audit log has no names of people
 	}
 
-	if other, taken := tx.UserByEmail(u.Email); taken && other.ID != u.ID {
+	other, taken := holderOfMailbox(tx, f.m, u.Email)
+	isTwinAtCenter := other.Fed && changesMailbox(other, u) // an old center may have both spellings of a mailbox
+	if taken && other.ID != u.ID && !isTwinAtCenter {
 		other.Email, other.Verified = iam.OtherEmail(other.Email, other.ID), false
-		if _, alsoTaken := tx.UserByEmail(other.Email); alsoTaken {
+		if _, alsoTaken := holderOfMailbox(tx, f.m, other.Email); alsoTaken {
 			other.Email = ""
 		}
-		withdrawMailbox(tx, f.signOutMeta(), other.ID, iam.ID{})
 		move(other, "email", "email")
 	}
 }
@@ -190,20 +194,16 @@ func (f feeding) withdrawFromUser(old, u iam.User, was, is iam.FedRow) {
 		f.audit("password.set", u.ID.String())
 	}
 
+	why := cause{sparedBefore: holdTakeover | addressRequestEnd}
 	if reset || demoted(m, old, u) || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt {
 		if len(tx.SessionsOf(u.ID, 1)) > 0 {
 			f.audit("user.revoked", u.ID.String())
 		}
 
-		signOut := f.signingOut(was, is)
-		signOut.suspendsKeys = signOut.suspendsKeys && !reset && !demoted(m, old, u)
-		endSessionsOf(tx, signOut, u.ID)
-		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
+		why.signsOutAs = new(f.signingOut(was, is))
+		why.signsOutAs.suspendsKeys = why.signsOutAs.suspendsKeys && !reset && !demoted(m, old, u)
 	}
-
-	if iam.Fold(u.Email) != iam.Fold(old.Email) {
-		withdrawMailbox(tx, m, u.ID, iam.ID{})
-	}
+	endLostAccess(tx, m, old, u, why)
 
 	for _, id := range iam.Without(was.Passkeys, is.Passkeys) {
 		if passkey, exists := tx.Factor(u.ID, id); exists {

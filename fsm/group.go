@@ -333,16 +333,12 @@ func regroupUser(tx *store.Tx, m Meta, old, u iam.User, source iam.MembershipSou
 	}
 
 	settleMemberships(tx, m, old, &u, source)
-	if err := keepAnAdmin(tx, m, old, u); err != nil {
+	if err := checkChange(tx, m, old, u); err != nil {
 		return err
 	}
 
-	u.UpdatedAt, u.Version = m.At, m.Index
-	tx.PutUser(u)
-	withdrawApplications(tx, m, old, u)
-	grantedGroups(tx, m, old, u)
-	grantedEnds(tx, m, old, u)
-	grantedExpiry(tx, m, old, u)
+	u = changeUser(tx, m, old, u, byCommand)
+	followRegroupingAfterWrite(tx, m, old, u)
 	return nil
 }
 

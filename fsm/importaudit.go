@@ -38,7 +38,7 @@ func (b *importing) auditUser(old, u iam.User) {
 	if u.Hold == iam.HoldLockedDown && old.Hold != iam.HoldLockedDown {
 		old.Active = u.Active // The lock-down has its own entry, and services must not get its signal twice.
 	}
-	grantedToUser(b.tx, b.m, old, u)
+	grantedToUser(b.tx, b.m, old, u, "")
 
 	id := u.ID.String()
 	if changesMoreThanDescription(old, u) {
@@ -76,7 +76,7 @@ func (b *importing) auditNewUser(u iam.User) {
 		slices.ContainsFunc(u.Roles, b.givesAdministration) ||
 		slices.ContainsFunc(u.Groups, b.givesAdministration)
 	if isAdministrator {
-		grantedToUser(b.tx, b.m, iam.User{}, u)
+		grantedToUser(b.tx, b.m, iam.User{}, u, "")
 	}
 
 	b.auditCreation(Event{"user.created", u.ID.String()}, isAdministrator)

@@ -177,16 +177,9 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 	}
 
 	for _, old := range holders {
-		u := old
-		if b.m.Version.Predates(iam.SessionsOutlastRights) { // see demoted
-			endSessionsOf(b.tx, b.m, u.ID)
-			revokeIssued(b.tx, b.m, iam.RevokedUser, u.ID.String())
-		}
-
-		keepPastAccess(b.tx, b.m, accessOfUser(u))
-		u = u.WithoutMemberships(func(role iam.ID) bool { return role == id })
-		u.Version = b.m.Index
-		b.tx.PutUser(u)
+		u := old.WithoutMemberships(func(role iam.ID) bool { return role == id })
+		followRoleDeletionBeforeWrite(b.tx, b.m, old, u)
+		changeUser(b.tx, b.m, old, u, byImport)
 		b.auditUser(old, u)
 		b.resetRolesOfMissingUser(u.ID)
 	}

@@ -78,7 +78,7 @@ func (c *ImportBatch) DeleteReplaced(r *store.Reader) {
 // freeAddress takes an email address from a suspended user whose row is gone. The account stays, so that its second
 // factor is still there if the row returns.
 func (b *importing) freeAddress(address string) (isFree bool) {
-	old, _ := b.tx.UserByEmail(address)
+	old, _ := holderOfMailbox(b.tx, b.m, address)
 	rec, _ := b.known(iam.ImportUser, old.ID)
 	isMissing := (rec.Missing || rec.AwaitsDeletion) && old.SuspendedBy(iam.DoubtOfImport)
 	isProtected := old.Fed || (old.Superuser && !b.batch.Superusers)

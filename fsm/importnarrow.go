@@ -12,54 +12,8 @@ import (
 // changed. The functions here then start again from the stored row, and apply only the changes that certainly take
 // access away. Fields that they don't name stay unchanged.
 
-// narrowedUser returns the stored user without the access that wanted lacks. A replaced address or password stops
-// working, and the new one is withheld until a valid row arrives.
-func narrowedUser(u, wanted iam.User) iam.User {
-	u.Active = u.Active && wanted.Active
-	u.Hold = cmp.Or(wanted.Hold, u.Hold)
-	u.Superuser = u.Superuser && wanted.Superuser
-	u.LockedUntil = max(u.LockedUntil, wanted.LockedUntil)
-	u.AwaitsFactor = u.AwaitsFactor || wanted.AwaitsFactor
-	u.PasswordLost = u.PasswordLost || wanted.PasswordLost
-	u.MustConfirm = u.MustConfirm || wanted.MustConfirm
-	u.Outsider = u.Outsider || wanted.Outsider
-	u.MustChangePassword = u.MustChangePassword || wanted.MustChangePassword
-	u.Profile = u.NarrowedTo(wanted.Profile)
-	if iam.EndsLater(u.ExpiresAt, wanted.ExpiresAt) {
-		u.ExpiresAt = wanted.ExpiresAt
-		u.SignedOutAtEnd = 0
-	}
-	if iam.Fold(u.Email) != iam.Fold(wanted.Email) {
-		u.Email = ""
-		u.Holder = wanted.Holder
-	}
-
-	u.Verified = u.Verified && wanted.Verified && u.Email != ""
-	if u.PasswordHash != wanted.PasswordHash {
-		u.PasswordChangedAt = wanted.PasswordChangedAt
-		u.PasswordHash = iam.WithheldHash
-		if wanted.PasswordHash == iam.UnusableHash {
-			u.PasswordHash = iam.UnusableHash
-		}
-	}
-
-	u = u.WithoutMemberships(func(id iam.ID) bool { return !wanted.IsMember(id) })
-	for _, theirs := range wanted.Memberships {
-		terms, recorded := u.RecordedTerms(theirs.ID)
-		if !u.IsMember(theirs.ID) || !iam.EndsLater(terms.Until, theirs.Until) {
-			continue
-		}
-		if !recorded {
-			terms = theirs
-		}
-
-		terms.Until = theirs.Until
-		u = u.WithTerms(terms)
-	}
-	return u
-}
-
-// narrowedClient is narrowedUser for a client. withholdClientRules has already narrowed the sign-in settings and access rules of wanted.
+// narrowedClient returns the stored client without the access that wanted lacks.
+// withholdClientRules has already narrowed the sign-in settings and access rules of wanted.
 func narrowedClient(c, wanted iam.Client) iam.Client {
 	c.Active = c.Active && wanted.Active
 	c.Hold = cmp.Or(wanted.Hold, c.Hold)
@@ -132,7 +86,7 @@ func (b *importing) withholdFromUser(u *iam.User, old iam.User, row ImportedUser
 	}
 	was, _ := b.known(iam.ImportUser, old.ID)
 	wanted := *u
-	*u = narrowedUser(old, wanted)
+	*u = iam.UserFields.Narrow(old, wanted)
 	if b.takesNewPassword(row, old, wanted) {
 		u.PasswordHash = wanted.PasswordHash
 	}

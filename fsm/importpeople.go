@@ -420,36 +420,30 @@ func (b *importing) putUser(old, u iam.User) (outcome string) {
 
 // writeUser writes the user, and revokes the access that they have lost.
 func (b *importing) writeUser(old, u iam.User, exists bool) (outcome string) {
-	outcome = iam.ImportCreated
-	if exists {
-		outcome = iam.ImportUpdated
-		u.Version = old.Version
-		if bytes.Equal(store.Encode(&old), store.Encode(&u)) {
-			return iam.ImportUnchanged
-		}
-
-		if demoted(b.m, old, u) || u.PasswordChangedAt > old.PasswordChangedAt {
-			endSessionsOf(b.tx, b.m, u.ID)
-			revokeIssued(b.tx, b.m, iam.RevokedUser, u.ID.String())
-			b.out.Revoked = true
-		}
-
-		b.out.Revoked = b.out.Revoked || holdsLess(old, u)
-		withdrawApplications(b.tx, b.m, old, u)
-
-		if iam.Fold(u.Email) != iam.Fold(old.Email) {
-			withdrawMailbox(b.tx, b.m, u.ID, iam.ID{})
-			b.noteRevocation()
-		}
-		if u.PasswordHash != old.PasswordHash {
-			b.tx.DeleteTicket(iam.ResetPassword, u.ID)
-			b.tx.DeleteTicket(iam.SetupLink, u.ID)
-		}
+	if !exists {
+		changeUser(b.tx, b.m, iam.User{}, u, byImport)
+		return iam.ImportCreated
+	}
+	if u.Version = old.Version; sameRow(old, u) {
+		return iam.ImportUnchanged
 	}
 
-	u.Version = b.m.Index
-	b.tx.PutUser(u)
-	return outcome
+	why := byImport
+	if u.PasswordChangedAt > old.PasswordChangedAt {
+		why.signsOutAs = &b.m
+	}
+	if why.signsOutAs != nil || demoted(b.m, old, u) || holdsLess(old, u) || changesMailbox(old, u) {
+		b.noteRevocation()
+	}
+
+	followImportBeforeWrite(b.tx, b.m, old, u, why)
+	if u.PasswordHash != old.PasswordHash {
+		b.tx.DeleteTicket(iam.ResetPassword, u.ID)
+		b.tx.DeleteTicket(iam.SetupLink, u.ID)
+	}
+
+	changeUser(b.tx, b.m, old, u, why)
+	return iam.ImportUpdated
 }
 
 // session imports a refresh token of the other system. A token that was used or ended here does not come back.

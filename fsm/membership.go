@@ -95,7 +95,7 @@ func endMemberships(tx *store.Tx, m Meta, old iam.User, until iam.Time) iam.User
 		return old
 	}
 	granted(tx, m, "user.membership_expired", u.ID.String(), lostMemberships(tx, old, u))
-	return putReducedUser(tx, m, old, u)
+	return changeUser(tx, m, old, u, byRule)
 }
 
 func lostMemberships(tx *store.Tx, old, u iam.User) []string {
@@ -106,15 +106,6 @@ func markedGroupName(tx *store.Tx) func(iam.ID) string {
 	return func(id iam.ID) string { return iam.GroupMark + groupName(tx)(id) }
 }
 
-// putReducedUser writes a user who has lost roles or groups by a rule that is never refused, even for the last administrator.
-func putReducedUser(tx *store.Tx, m Meta, old, u iam.User) iam.User {
-	u.UpdatedAt, u.Version = m.At, m.Index
-	tx.PutUser(u)
-	withdrawApplications(tx, m, old, u)
-	grantedToUser(tx, m, old, u)
-	return u
-}
-
 // dropMembershipsFrom takes from the stored user the roles and groups that a provider gave.
 func dropMembershipsFrom(tx *store.Tx, m Meta, user, provider iam.ID) {
 	old, exists := tx.User(user)
@@ -122,7 +113,7 @@ func dropMembershipsFrom(tx *store.Tx, m Meta, user, provider iam.ID) {
 		return
 	}
 	if u := access.WithoutMembershipsFrom(&tx.Reader, old, provider); len(u.Roles)+len(u.Groups) < len(old.Roles)+len(old.Groups) {
-		putReducedUser(tx, m, old, u)
+		changeUser(tx, m, old, u, byRule)
 	}
 }
 
@@ -175,12 +166,4 @@ func grantedEnds(tx *store.Tx, m Meta, was, is iam.User) {
 	}
 
 	granted(tx, m, store.AuditMembershipEnd, is.ID.String(), changes)
-}
-
-// membershipEndsSooner tells whether a membership that a user keeps has got an end, or an earlier one.
-func membershipEndsSooner(old, u iam.User) bool {
-	return slices.ContainsFunc(u.Memberships, func(t iam.MembershipTerms) bool {
-		was, _ := old.RecordedTerms(t.ID)
-		return old.IsMember(t.ID) && iam.EndsLater(was.Until, t.Until)
-	})
 }

@@ -139,7 +139,7 @@ func markLostProvider(tx *store.Tx, m Meta, u iam.User, signedIn iam.Time) {
 	marks.LostProvider = true
 	tx.PutRuleMarks(marks)
 	u.Version = m.Index
-	tx.PutUser(u) // caches, signals and feeds follow the user's row
+	touchUser(tx, u) // caches, signals and feeds follow the user's row
 }
 
 // revivedSecretGrace is how long a secret must have been unused. Somebody may be switching back to it, and nodes report its use late.

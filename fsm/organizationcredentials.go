@@ -23,8 +23,7 @@ func shutOutFormerOrganization(tx *store.Tx, m Meta, old iam.User) {
 
 	u, _ := tx.User(old.ID)
 	u.PasswordHash, u.PasswordChangedAt, u.MustChangePassword = iam.UnusableHash, m.At, false
-	u.UpdatedAt, u.Version = m.At, m.Index
-	tx.PutUser(u)
+	putChangedUser(tx, m, u, byCommand)
 
 	doubtAddressAfterMove(tx, m, old, u)
 }
@@ -67,8 +66,7 @@ func withdrawInheritedProofs(tx *store.Tx, m Meta, cmd Command, before *store.Re
 		}
 
 		u.Verified, u.Holder = false, iam.HolderEntered
-		u.UpdatedAt, u.Version = m.At, m.Index
-		tx.PutUser(u)
+		putChangedUser(tx, m, u, byCommand)
 	}
 }
 

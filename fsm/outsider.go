@@ -7,10 +7,6 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// becomesOutsider tells whether a change marks an account. That takes any number of applications away, so the user is
-// signed out of all.
-func becomesOutsider(old, u iam.User) bool { return u.Outsider && !old.Outsider }
-
 // noteOutsiders records that the cluster has its first outsider. Until then, lifting a limit need revoke nothing.
 func noteOutsiders(tx *store.Tx, changes []store.Change) {
 	hasOutsider := slices.ContainsFunc(changes, func(c store.Change) bool {

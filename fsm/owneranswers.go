@@ -92,7 +92,7 @@ func followAnswer(tx *store.Tx, m Meta, provider iam.ID, askedAfter uint64, answ
 			confirmPerson(tx, m, &u)
 			u.Ownership.LinkWorkedAt = m.At
 			u.Ownership.MayLink = false // the present link works, so another one could only be somebody else's
-			tx.PutUser(u)
+			touchUser(tx, u)
 		}
 	case Refused:
 		suspendOwned(tx, m, u.ID, provider)
@@ -121,13 +121,14 @@ func suspendOwned(tx *store.Tx, m Meta, user, provider iam.ID) (isOwned bool) {
 		return false
 	}
 
-	if !u.SuspendedBy(iam.DoubtOfProvider) {
-		suspend(tx, m.because(iam.CauseUserSuspended), &u, iam.DoubtOfProvider)
-		u.UpdatedAt, u.Version = m.At, m.Index
+	u.Ownership.Answered, u.Ownership.StoppedWithOwner = m.Index, false
+	if u.SuspendedBy(iam.DoubtOfProvider) {
+		touchUser(tx, u)
+		return true
 	}
 
-	u.Ownership.Answered, u.Ownership.StoppedWithOwner = m.Index, false
-	tx.PutUser(u)
+	suspend(tx, m.because(iam.CauseUserSuspended), &u, iam.DoubtOfProvider)
+	putChangedUser(tx, m, u, byCommand)
 	return true
 }
 
@@ -142,7 +143,7 @@ func suspendWithOwner(tx *store.Tx, m Meta, user, provider iam.ID) (keepsKeys bo
 
 	u, _ = tx.User(user)
 	u.Ownership.StoppedWithOwner = true
-	tx.PutUser(u)
+	touchUser(tx, u)
 	return true
 }
 

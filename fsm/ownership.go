@@ -67,7 +67,7 @@ func (c *ConfirmSignIn) apply(tx *store.Tx, m Meta) (any, error) {
 
 	confirmPerson(tx, m, &u)
 	u.Ownership.MayLink, u.Ownership.LinkWorkedAt = false, m.At
-	tx.PutUser(u)
+	touchUser(tx, u)
 	return nil, nil
 }
 
@@ -267,7 +267,7 @@ func inheritAccount(tx *store.Tx, m Meta, user iam.ID, p iam.Provider) {
 	u.Ownership = newOwnership(p, m)
 	u.Ownership.InheritedAt = m.At
 	u.Version = m.Index // so that no cached answer about a key outlasts its limit
-	tx.PutUser(u)
+	touchUser(tx, u)
 	announceOwner(tx, m, u.ID, access.AccountOwner{}, access.AccountOwner{ProviderName: p.Name})
 
 	if isDropped(p, link, u) {

@@ -30,7 +30,7 @@ func (c *NoteKeyWarnings) apply(tx *store.Tx, m Meta) (any, error) {
 	for _, id := range c.Users {
 		if u, _ := tx.User(id); access.IsKeyWarningDue(&tx.Reader, u, m.At) {
 			u.Ownership.WarnedAt = m.At
-			tx.PutUser(u)
+			touchUser(tx, u)
 			due = append(due, id)
 		}
 	}

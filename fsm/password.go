@@ -41,9 +41,9 @@ func (p NewPassword) checkApplies(tx *store.Tx, u iam.User) error {
 // stop an account takeover.
 func (p NewPassword) set(tx *store.Tx, m Meta, u iam.User) {
 	u = u.WithHash(p.Hash, p.Remember)
-	u.PasswordChangedAt, u.UpdatedAt, u.Version = m.At, m.At, m.Index
+	u.PasswordChangedAt = m.At
 	u.MustChangePassword, u.SitePassword = p.Temporary, u.Fed
-	tx.PutUser(u)
+	putChangedUser(tx, m, u, byCommand)
 	tx.DeleteTicket(iam.ResetPassword, u.ID)
 	tx.DeleteTicket(iam.ChangeEmail, u.ID)
 
@@ -177,7 +177,6 @@ func awaitsNewDirectoryPassword(tx *store.Tx, m Meta, user iam.ID) bool {
 func setPasswordLost(tx *store.Tx, m Meta, user iam.ID, lost bool) {
 	if u, _ := tx.User(user); u.PasswordLost != lost {
 		u.PasswordLost = lost
-		u.UpdatedAt, u.Version = m.At, m.Index
-		tx.PutUser(u)
+		putChangedUser(tx, m, u, byCommand)
 	}
 }

@@ -274,7 +274,7 @@ func loggedIn(tx *store.Tx, m Meta, u iam.User, proofs []Proof) {
 		p.spend(tx, m, &u)
 	}
 
-	tx.PutUser(u)
+	touchUser(tx, u)
 }
 
 // isSynced tells whether the passkey can be copied, as of this proof.

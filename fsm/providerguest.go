@@ -38,6 +38,6 @@ func (c *ExcludeGuest) apply(tx *store.Tx, m Meta) (any, error) {
 
 	u, _ := tx.User(c.User)
 	u.Version = m.Index // so that caches and sites follow
-	tx.PutUser(u)
+	touchUser(tx, u)
 	return nil, nil
 }

@@ -263,7 +263,7 @@ func (c *UseProxySession) apply(tx *store.Tx, m Meta) (any, error) {
 
 	var more iam.Activity // no token is issued, but the user counts as active
 	if u, ok := tx.User(s.UserID); ok && seen(m, &u, &more) {
-		tx.PutUser(u)
+		touchUser(tx, u)
 		countUserActivity(tx, m, u.LoadTest, more)
 	}
 

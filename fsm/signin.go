@@ -43,7 +43,7 @@ func (c *RecordSignIn) apply(tx *store.Tx, m Meta) (any, error) {
 	if skippedFactor {
 		signedIn, _ := tx.User(u.ID)
 		signedIn.HeldStreak = u.FailureStreak() + 1
-		tx.PutUser(signedIn)
+		touchUser(tx, signedIn)
 	}
 	return nil, nil
 }
@@ -148,7 +148,7 @@ func noteAccountPasswordUse(tx *store.Tx, m Meta, s AcceptedSignIn) {
 	countUserActivity(tx, m, u.LoadTest, more)
 	u.HeldStreak = u.FailureStreak() + 1 // or the new LastLogin would forgive the failures since the sign-in
 	u.LastLogin = max(u.LastLogin, s.At)
-	tx.PutUser(u.WithSignInFrom(s.IP))
+	touchUser(tx, u.WithSignInFrom(s.IP))
 }
 
 func noteDevicePasswordUse(tx *store.Tx, m Meta, s AcceptedSignIn) {

@@ -88,8 +88,8 @@ func disableLocalAccounts(tx *store.Tx, m Meta, ids []iam.ID) (done bool) {
 	for _, id := range ids {
 		old, _ := tx.User(id)
 		u := old
-		u.Active, u.UpdatedAt, u.Version = false, m.At, m.Index
-		if !old.Active || old.Fed || keepAnAdmin(tx, m, old, u) != nil {
+		u.Active = false
+		if !old.Active || old.Fed || checkChange(tx, m, old, u) != nil {
 			continue
 		}
 
@@ -98,12 +98,7 @@ func disableLocalAccounts(tx *store.Tx, m Meta, ids []iam.ID) (done bool) {
 			return false
 		}
 
-		endSessionsOf(tx, m, id)
-		revokeIssued(tx, m, iam.RevokedUser, id.String())
-		dropRequestedEmail(tx, m, id)
-		tx.PutUser(u)
-		withdrawApplications(tx, m, old, u)
-		granted(tx, m, "user.disabled", id.String(), []string{"-active", "by_center"})
+		changeUser(tx, m, old, u, byCenter)
 	}
 	return true
 }

@@ -57,8 +57,8 @@ func (c *BlockUser) apply(tx *store.Tx, m Meta) (any, error) {
 		tx.DeleteBlock(c.User)
 		tx.DeleteBlockedNames(c.User)
 		if u.Blocked {
-			u.Blocked, u.UpdatedAt, u.Version = false, m.At, m.Index
-			tx.PutUser(u)
+			u.Blocked = false
+			putChangedUser(tx, m, u, byCommand)
 		}
 		return 0, nil
 	}
@@ -73,8 +73,8 @@ func (c *BlockUser) apply(tx *store.Tx, m Meta) (any, error) {
 func blockUser(tx *store.Tx, m Meta, u iam.User, b iam.Block) int {
 	b.User, b.At = u.ID, m.At
 	tx.PutBlock(b)
-	u.Blocked, u.UpdatedAt, u.Version = true, m.At, m.Index
-	tx.PutUser(u)
+	u.Blocked = true
+	putChangedUser(tx, m, u, byThoroughCommand)
 	dropTickets(tx, u.ID)
 	endCredentials(tx, m, u.ID, access.Blocked)
 	revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
@@ -355,7 +355,7 @@ func (f feeding) liftReview(u iam.User) {
 	if b, _ := f.tx.Block(u.ID); b.Review {
 		f.tx.DeleteBlock(u.ID)
 		u.Blocked = false
-		f.tx.PutUser(u)
+		putChangedUser(f.tx, f.m, u, byCommand)
 		granted(f.tx, f.m, "user.unblocked", u.ID.String(), []string{"review_ended"})
 	}
 }

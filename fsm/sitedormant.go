@@ -268,16 +268,6 @@ func (f feeding) returnKeys(u iam.User, d iam.DormantAccount, is iam.FedRow) (re
 	return returned
 }
 
-// followLosses ends what a fed person has at the applications that they have lost since the last feed.
-func (f feeding) followLosses(old, u iam.User, was, is iam.MembershipLosses) {
-	m := f.m
-	m.inferred = is.OnlyInferredSince(was) || f.noActSince(was.Decided, is.Decided)
-	withdrawApplications(f.tx, m, old, u)
-	if is.Decided != was.Decided { // the loss may concern a dormant client, whose keys count as ended until it returns
-		removeEndedAPIKeys(f.tx, m, u.ID)
-	}
-}
-
 // keyAwaitsClient tells whether a site has a key whose client is gone, and may return.
 func keyAwaitsClient(tx *store.Tx, id iam.ID) bool {
 	k, _ := tx.APIKey(id)

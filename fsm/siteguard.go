@@ -108,7 +108,7 @@ func takenBy(before *store.Reader, c store.Change) (subject iam.ID, taken bool) 
 	switch row := c.Row.(type) {
 	case iam.User:
 		old, _ := before.User(row.ID)
-		return row.ID, c.Deleted || (!old.ID.IsZero() && (holdsLess(old, row) || iam.Fold(old.Email) != iam.Fold(row.Email)))
+		return row.ID, c.Deleted || (!old.ID.IsZero() && (holdsLess(old, row) || changesMailbox(old, row)))
 	case iam.Factor:
 		return row.User, c.Deleted && row.Kind == iam.FactorPasskey
 	case iam.Client:

@@ -242,8 +242,7 @@ func noteSSHKeyChange(tx *store.Tx, m Meta, event string, user iam.ID, fingerpri
 		return
 	}
 	if u, exists := tx.User(user); exists && u.Version != m.Index {
-		u.UpdatedAt, u.Version = m.At, m.Index
-		tx.PutUser(u)
+		putChangedUser(tx, m, u, byCommand)
 	}
 	granted(tx, m, event, user.String(), fingerprints)
 }

@@ -75,7 +75,7 @@ func keepAccessAway(tx *store.Tx, m Meta, change *iam.UndoneChange) bool {
 	u, exists := tx.User(change.Subject)
 	if exists && !u.SuspendedBy(iam.DoubtOfRestore) {
 		suspend(tx, m, &u, iam.DoubtOfRestore)
-		putChangedUser(tx, m, u)
+		putChangedUser(tx, m, u, byRestore)
 	}
 	return exists
 }
@@ -102,11 +102,6 @@ func setClientActive(tx *store.Tx, m Meta, old iam.Client, active bool) {
 
 	putChangedClient(tx, m, c)
 	grantedToClient(tx, m, old, c)
-}
-
-func putChangedUser(tx *store.Tx, m Meta, u iam.User) {
-	u.UpdatedAt, u.Version = m.At, m.Index
-	tx.PutUser(u)
 }
 
 func putChangedClient(tx *store.Tx, m Meta, c iam.Client) {
@@ -195,7 +190,7 @@ func (c *SettleUndoneChanges) settle(tx *store.Tx, m Meta, change iam.UndoneChan
 func endRestoreSuspension(tx *store.Tx, m Meta, last iam.UndoneChange) {
 	if u, _ := tx.User(last.Subject); u.SuspendedBy(iam.DoubtOfRestore) {
 		liftSuspension(tx, m, &u, iam.DoubtOfRestore)
-		putChangedUser(tx, m, u)
+		putChangedUser(tx, m, u, byRestore)
 	}
 
 	if c, _ := tx.Client(last.Subject); last.Enables && c.Hold == iam.HoldDisabled {

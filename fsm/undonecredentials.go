@@ -66,7 +66,7 @@ func endUndonePassword(tx *store.Tx, m Meta, change iam.UndoneChange) (iam.User,
 
 	ended := u.WithHash(iam.UnusableHash, len(u.PreviousHashes)+1) // it may be stolen, so nobody may choose it again
 	ended.MustChangePassword = false
-	putChangedUser(tx, m, ended)
+	putChangedUser(tx, m, ended, byRestore)
 	return iam.User{ID: u.ID, PasswordHash: u.PasswordHash, MustChangePassword: u.MustChangePassword}, true
 }
 
@@ -79,7 +79,7 @@ func bringBackPassword(tx *store.Tx, m Meta, kept iam.User) bool {
 
 	u.PasswordHash, u.MustChangePassword = kept.PasswordHash, kept.MustChangePassword
 	u.PreviousHashes = u.PreviousHashes[1:]
-	putChangedUser(tx, m, u)
+	putChangedUser(tx, m, u, byRestore)
 	return true
 }
 
@@ -92,18 +92,18 @@ func endUndoneEmail(tx *store.Tx, m Meta, change iam.UndoneChange) (iam.User, bo
 	kept := iam.User{ID: u.ID, Email: u.Email, Verified: u.Verified}
 	u.Email, u.Verified = "", false
 	dropTickets(tx, u.ID)
-	putChangedUser(tx, m, u)
+	putChangedUser(tx, m, u, byRestore)
 	return kept, true
 }
 
 func bringBackEmail(tx *store.Tx, m Meta, kept iam.User) bool {
 	u, exists := tx.User(kept.ID)
-	if _, taken := tx.UserByEmail(kept.Email); !exists || taken || u.Email != "" {
+	if _, taken := holderOfMailbox(tx, m, kept.Email); !exists || taken || u.Email != "" {
 		return false
 	}
 
 	u.Email, u.Verified = kept.Email, kept.Verified
-	putChangedUser(tx, m, u)
+	putChangedUser(tx, m, u, byRestore)
 	return true
 }
 

@@ -60,7 +60,7 @@ func repeatForUser(tx *store.Tx, m Meta, u iam.User, change iam.UndoneChange) er
 	case u.Fed:
 		return errComesWithFeed()
 	case change.Kind == iam.UndoneSuspension || change.Kind == iam.UndoneDirectoryExit: // UpdateUser keeps these fields
-		putChangedUser(tx, m, changed)
+		putChangedUser(tx, m, changed, byRestore)
 		return nil
 	}
 	return applyAndRecord(tx, m, &UpdateUser{User: changed})

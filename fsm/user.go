@@ -37,15 +37,14 @@ func settleUser(tx *store.Tx, m Meta, old iam.User, u *iam.User) {
 	if u.Email == "" {
 		u.Verified, u.MustConfirm = false, false
 	}
-	u.EnabledAt, u.SignedOutAtEnd, u.Blocked, u.SitePassword = old.EnabledAt, old.SignedOutAtEnd, old.Blocked, old.SitePassword
-	u.Ownership = old.Ownership
-	u.Provisioner = old.Provisioner
-	if !old.ID.IsZero() {
-		u.LeftDirectory, u.AwaitsFactor = old.LeftDirectory, old.AwaitsFactor
-		u.Suspension = old.Suspension
-		u.PasswordLost = old.PasswordLost
-		u.LoadTest = old.LoadTest && u.Username == old.Username
+
+	writers := iam.ByAdministrator | iam.BySource
+	if old.ID.IsZero() {
+		writers |= iam.AtCreation
 	}
+	iam.UserFields.Protect(&old, u, writers)
+	u.LoadTest = u.LoadTest && (old.ID.IsZero() || u.Username == old.Username)
+
 	followOrganization(tx, old, u)
 	if old.ID.IsZero() && tx.IsSite() { // a block outlasts its account
 		u.Blocked = inheritBlock(tx, m, *u)
@@ -110,11 +109,8 @@ func (c *CreateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	u.Roles = distinct(u.Roles)
 	settleMemberships(tx, m, iam.User{}, &u, c.Source)
 	setProvisioner(tx, m, iam.User{}, &u, c.Source)
-	u.CreatedAt, u.UpdatedAt, u.PasswordChangedAt = m.At, m.At, m.At
-	u.Version = m.Index
-	tx.PutUser(u)
-	grantedToUser(tx, m, iam.User{}, u)
-	return u, nil
+	u.CreatedAt, u.PasswordChangedAt = m.At, m.At
+	return changeUser(tx, m, iam.User{}, u, cause{}), nil
 }
 
 // checkNames refuses a username or e-mail that another user has.
@@ -147,7 +143,8 @@ func distinct(all []iam.ID) []iam.ID {
 	return slices.Compact(out)
 }
 
-// UpdateUser replaces a user's row, except for the password, lock and timestamps. Invariant: as in CreateUser; one administrator who can
+// UpdateUser replaces a user's row, except for the fields that iam.UserFields keeps from
+// administrators. Invariant: as in CreateUser; one administrator who can
 // log in remains; a disabled user has no session or token afterwards. Its value is the iam.User.
 type UpdateUser struct {
 	User      iam.User             `cbor:"1,keyasint"`
@@ -190,18 +187,17 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	if c.Answer != nil {
 		u = c.Answer.Limit(&tx.Reader, old, u)
 	}
-	u.PasswordHash, u.PasswordChangedAt, u.PreviousHashes = old.PasswordHash, old.PasswordChangedAt, old.PreviousHashes
-	u.LockedUntil, u.LastLogin, u.Seen, u.CreatedAt, u.ConfirmedApart = old.LockedUntil, old.LastLogin, old.Seen, old.CreatedAt, old.ConfirmedApart
-	u.Holder, u.SignInAddresses, u.HeldStreak = old.Holder, old.SignInAddresses, old.HeldStreak
+	iam.UserFields.Protect(&old, &u, iam.ByAdministrator)
+	takeFedMarks(m, &u, c.User)
 	settleUser(tx, m, old, &u)
-	if old.Verified != u.Verified || iam.Fold(u.Email) != iam.Fold(old.Email) { // only administrators change these here
+	if old.Verified != u.Verified || changesMailbox(old, u) { // only administrators change these here
 		u.Holder = iam.HolderVouched
-		if !u.Verified && (iam.Fold(u.Email) == iam.Fold(old.Email) || !m.Agent.IsZero()) {
+		if !u.Verified && (!changesMailbox(old, u) || !m.Agent.IsZero()) {
 			u.Holder = iam.HolderEntered
 		}
 	}
 	u.Roles, u.UpdatedAt, u.Version = distinct(u.Roles), m.At, m.Index
-	if err := checkNames(tx, u); err != nil {
+	if err := checkNamesFirst(tx, m, u); err != nil {
 		return nil, err
 	}
 	if err := checkRoles(tx, u.Roles); err != nil {
@@ -212,7 +208,7 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	settleMemberships(tx, m, old, &u, c.Source)
 	setProvisioner(tx, m, old, &u, c.Source)
-	if err := keepAnAdmin(tx, m, old, u); err != nil {
+	if err := checkChange(tx, m, old, u); err != nil {
 		return nil, err
 	}
 	u.OwningDirectory, u.Hold = ownerOf(tx, m, old).Directory, nextHold(old.Hold, u.Hold, u.Active)
@@ -232,27 +228,13 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 		confirmPerson(tx, m, &u)
 		granted(tx, m, "user.confirmed", u.ID.String(), []string{u.Ownership.Name})
 	}
-	if u.Hold != old.Hold {
-		takeOverHold(tx, iam.ImportUser, u.ID)
+
+	why := byUpdate
+	why.inferred = c.Inferred
+	if c.FalseAlarm && u.Active {
+		why.reason = falseAlarm
 	}
-	if demoted(m, old, u) {
-		endSessionsOf(tx, m, u.ID)
-		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
-		dropRequestedEmail(tx, m, u.ID)
-	}
-	if iam.Fold(u.Email) != iam.Fold(old.Email) {
-		withdrawMailbox(tx, m, u.ID, iam.ID{})
-	}
-	tx.PutUser(u)
-	m.inferred = c.Inferred
-	m.falseAlarm = c.FalseAlarm
-	withdrawApplications(tx, m, old, u)
-	grantedToUser(tx, m, old, u)
-	if leavesOrganization(old, u) {
-		shutOutFormerOrganization(tx, m, old)
-		u, _ = tx.User(u.ID)
-	}
-	return u, nil
+	return changeUser(tx, m, old, u, why), nil
 }
 
 // dropTickets invalidates the links sent to a mailbox that is no longer the user's.
@@ -260,27 +242,6 @@ func dropTickets(tx *store.Tx, user iam.ID) {
 	tx.DeleteTicket(iam.ResetPassword, user)
 	tx.DeleteTicket(iam.VerifyEmail, user)
 	tx.DeleteTicket(iam.ChangeEmail, user)
-}
-
-// crossesExpiry tells whether a change makes an account expire or extends an expired one, which must not revive its sessions.
-func crossesExpiry(m Meta, old, u iam.User) bool { return old.ExpiredAt(m.At) != u.ExpiredAt(m.At) }
-
-// demoted reports whether a change must end the user's sessions and tokens. Losing a permission is not enough,
-// because every node refuses a removed permission whatever the token says.
-func demoted(m Meta, old, u iam.User) bool {
-	if m.Version.Predates(iam.SessionsOutlastRights) {
-		return holdsLess(old, u)
-	}
-	return (old.Active && !u.Active) || crossesExpiry(m, old, u) || becomesOutsider(old, u) || isMoved(old, u)
-}
-
-// holdsLess reports whether the user has lost access. The other nodes must learn of such a change before it is confirmed.
-func holdsLess(old, u iam.User) bool {
-	lost := slices.ContainsFunc(old.Roles, func(role iam.ID) bool { return !u.Has(role) })
-	endsSooner := u.ExpiresAt != 0 && (old.ExpiresAt == 0 || u.ExpiresAt < old.ExpiresAt)
-	suspended := u.Suspended() && !old.Suspended()
-	return lost || suspended || becomesOutsider(old, u) || isMoved(old, u) ||
-		lacks(u.Groups, old.Groups) || endsSooner || membershipEndsSooner(old, u) || old.Active && !u.Active || old.Superuser && !u.Superuser
 }
 
 // keepAnAdmin refuses a change that leaves nobody who could undo it.

@@ -50,7 +50,7 @@ func (c *SignOutExpired) apply(tx *store.Tx, m Meta) (any, error) {
 		// For services that verify offline, tokens that were issued before the end was set outlast the account.
 		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
 		u.SignedOutAtEnd = u.ExpiresAt
-		tx.PutUser(u)
+		touchUser(tx, u)
 		granted(tx, m, "user.expired", u.ID.String(), []string{"-access"})
 	}
 	return nil, nil
@@ -73,8 +73,8 @@ func (c *DisableInactive) apply(tx *store.Tx, m Meta) (any, error) {
 	old, _ := tx.User(c.User)
 	settings, _ := tx.Settings()
 	u := old
-	u.Active, u.Hold, u.UpdatedAt, u.Version = false, iam.HoldDisabled, m.At, m.Index
-	if !old.Active || old.Fed || old.LastUse() >= settings.InactiveBefore(m.At) || keepAnAdmin(tx, m, old, u) != nil {
+	u.Active, u.Hold = false, iam.HoldDisabled
+	if !old.Active || old.Fed || old.LastUse() >= settings.InactiveBefore(m.At) || checkChange(tx, m, old, u) != nil {
 		return false, nil
 	}
 	if !m.Version.Predates(iam.KeysCountAsActivity) && usedKeySince(tx, u.ID, settings.InactiveBefore(m.At)) {
@@ -84,10 +84,7 @@ func (c *DisableInactive) apply(tx *store.Tx, m Meta) (any, error) {
 		return false, nil
 	}
 
-	endSessionsOf(tx, m, u.ID)
-	revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
-	tx.PutUser(u)
-	granted(tx, m, "user.disabled", u.ID.String(), []string{"-active", "inactivity"})
+	changeUser(tx, m, old, u, byInactivity)
 	return true, nil
 }
 
@@ -128,7 +125,7 @@ func (c *OffboardUser) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	u.PasswordHash, u.PreviousHashes, u.MustChangePassword, u.SitePassword = iam.UnusableHash, stolen, false, false
-	tx.PutUser(u)
+	putChangedUser(tx, m, u, byCommand)
 	endSessionsOf(tx, m, u.ID) // an account that was disabled already has none, but may have got a link or a key since
 	endLeaversCredentials(tx, m, u.ID)
 	dismissAdministrator(tx, m, u)

@@ -52,15 +52,16 @@ func (c *LockUser) apply(tx *store.Tx, m Meta) (any, error) {
 		takeOverLock(tx, u.ID)
 		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
 		endSessionsOf(tx, m.because(iam.CauseUserLocked), u.ID)
-		u.Version = m.Index
 	case c.Until != 0 && iam.LockHasNoEnd(u.LockedUntil):
 		return nil, nil
-	case !m.Version.Predates(iam.UnlockIsAChange) && c.Until == 0:
-		u.Version = m.Index
+	case c.Until != 0 || m.Version.Predates(iam.UnlockIsAChange): // after failed sign-ins
+		u.LockedUntil, u.UpdatedAt = c.Until, m.At
+		touchUser(tx, u)
+		return nil, nil
 	}
 
-	u.LockedUntil, u.UpdatedAt = c.Until, m.At
-	tx.PutUser(u)
+	u.LockedUntil = c.Until
+	putChangedUser(tx, m, u, byThoroughCommand)
 	return nil, nil
 }
 
@@ -95,8 +96,7 @@ func (c *LockDownUser) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	u := old
-	u.Active, u.UpdatedAt, u.Version = false, m.At, m.Index
-	u.Hold = nextHold(old.Hold, iam.HoldLockedDown, false)
+	u.Active, u.Hold = false, iam.HoldLockedDown
 	if m.Version.Predates(iam.LastAdminCanBeLockedDown) {
 		if err := keepAnAdmin(tx, m, old, u); err != nil {
 			return nil, err
@@ -106,7 +106,7 @@ func (c *LockDownUser) apply(tx *store.Tx, m Meta) (any, error) {
 	revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
 	dropTickets(tx, u.ID)
 	takeOverHold(tx, iam.ImportUser, u.ID)
-	tx.PutUser(u)
+	changeUser(tx, m, old, u, byThoroughCommand)
 	ended := endSessionsOf(tx, m, u.ID)
 	endMadeCredentials(tx, m, u.ID, begun)
 	return ended, nil
@@ -215,7 +215,7 @@ func (b *importing) disableRefusedUser(row ImportedUser) {
 
 	u := old
 	u.Active = false
-	if (old.Superuser && !b.batch.Superusers) || keepAnAdmin(b.tx, b.m, old, u) != nil {
+	if (old.Superuser && !b.batch.Superusers) || checkChange(b.tx, b.m, old, u) != nil {
 		return
 	}
 

@@ -156,17 +156,6 @@ func (c Client) WithLocalPart(of Client) Client {
 	return c.WithSiteLock(of.SiteLock != 0)
 }
 
-// WithLocalPart returns the user with the cluster-local fields copied from another user. A site can change only these
-// fields.
-func (u User) WithLocalPart(of User) User {
-	u.PasswordHash, u.PreviousHashes, u.PasswordChangedAt = of.PasswordHash, of.PreviousHashes, of.PasswordChangedAt
-	u.MustChangePassword, u.SitePassword, u.Blocked, u.AwaitsFactor = of.MustChangePassword, of.SitePassword, of.Blocked, of.AwaitsFactor
-	u.PasswordLost = of.PasswordLost
-	u.LockedUntil, u.LastLogin, u.Seen, u.EnabledAt, u.SignedOutAtEnd = of.LockedUntil, of.LastLogin, of.Seen, of.EnabledAt, of.SignedOutAtEnd
-	u.UpdatedAt, u.Version, u.SignInAddresses, u.HeldStreak = of.UpdatedAt, of.Version, of.SignInAddresses, of.HeldStreak
-	return u
-}
-
 // SharesPasskeysWith tells whether a site with these settings has the center's passkey domain, or can still take it.
 func (s Settings) SharesPasskeysWith(domain string, hasPasskeys bool) bool {
 	if domain == "" || s.PasskeyDomain() == domain {

@@ -205,3 +205,9 @@ func narrowMemberships(u, wanted *User) {
 		*u = u.WithTerms(terms)
 	}
 }
+
+// WithLocalPart returns a fed user with the fields that the site writes, as another row has them.
+func (u User) WithLocalPart(of User) User {
+	UserFields.CopyPart(&u, &of, BySite)
+	return u
+}

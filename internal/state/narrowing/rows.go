@@ -1,8 +1,6 @@
 package narrowing
 
 import (
-	"cmp"
-	"math"
 	"reflect"
 	"slices"
 
@@ -23,25 +21,23 @@ func narrowsRow[Row any](
 	return existed && d.lost && !d.gained && reflect.DeepEqual(old, next)
 }
 
+// compareUsers judges the fields whose loss cuts access. A hold and the upkeep of the row follow from them.
 func compareUsers(d *difference, old, next *iam.User) {
-	for _, id := range slices.Concat(next.Roles, next.Groups) {
-		oldTerms, _ := old.RecordedTerms(id)
-		nextTerms, _ := next.RecordedTerms(id)
-		compareEnds(d, &oldTerms.Until, &nextTerms.Until)
+	for _, field := range iam.UserFields.Compare(old, next) {
+		if field.Loss != 0 && (field.Lost || field.Gained) {
+			d.add(field.Lost, field.Gained)
+			field.Copy(next, old)
+		}
 	}
-	compareEnds(d, &old.ExpiresAt, &next.ExpiresAt)
-	comparePermissions(d, &old.Active, &next.Active)
-	comparePermissions(d, &old.Superuser, &next.Superuser)
-	compareRestrictions(d, &old.Outsider, &next.Outsider)
-	compareGrants(d, &old.Roles, &next.Roles)
-	compareGrants(d, &old.Groups, &next.Groups)
 
-	ignore(&old.Memberships, &next.Memberships)
 	ignore(&old.Hold, &next.Hold)
 	ignore(&old.OwningDirectory, &next.OwningDirectory) // the first change fills it in for old accounts
 	ignore(&old.SignedOutAtEnd, &next.SignedOutAtEnd)
 	ignore(&old.UpdatedAt, &next.UpdatedAt)
 	ignore(&old.Version, &next.Version)
+	for _, u := range []*iam.User{old, next} { // an empty list is the same as none
+		u.Roles, u.Groups, u.Memberships = nil, nil, nil
+	}
 }
 
 func compareClients(d *difference, old, next *iam.Client) {
@@ -136,13 +132,6 @@ func compareAllowLists[T comparable](d *difference, old, next *[]T) {
 		return
 	}
 	d.add(len(*next) > 0, len(*old) > 0)
-	ignore(old, next)
-}
-
-// compareEnds is for the time at which access ends. Zero means never.
-func compareEnds(d *difference, old, next *iam.Time) {
-	order := cmp.Compare(cmp.Or(*next, math.MaxInt64), cmp.Or(*old, math.MaxInt64))
-	d.add(order < 0, order > 0)
 	ignore(old, next)
 }
 

@@ -1,0 +1,76 @@
+package fsm
+
+import (
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// This file has the order in which some writers of users work until iam.OneWayToChange. The next release deletes it,
+// with its calls and with cause.sparedBefore.
+
+// checkNamesFirst makes a taken name the first reason for which an update is refused.
+func checkNamesFirst(tx *store.Tx, m Meta, u iam.User) error {
+	if m.Version.Has(iam.OneWayToChange) {
+		return nil
+	}
+	return checkNames(tx, u)
+}
+
+// takeFedMarks lets an update write what only a feed should.
+func takeFedMarks(m Meta, u *iam.User, from iam.User) {
+	if !m.Version.Has(iam.OneWayToChange) {
+		u.Fed, u.FedFactor, u.FedAdmin = from.Fed, from.FedFactor, from.FedAdmin
+	}
+}
+
+// followRegroupingAfterWrite audits the account's end last, and signs nobody out.
+func followRegroupingAfterWrite(tx *store.Tx, m Meta, old, u iam.User) {
+	if !m.Version.Has(iam.OneWayToChange) {
+		withdrawApplications(tx, m, old, u)
+		grantedGroups(tx, m, old, u)
+		grantedEnds(tx, m, old, u)
+		grantedExpiry(tx, m, old, u)
+	}
+}
+
+// followImportBeforeWrite withdraws applications before the mailbox, and leaves a request for a new address open.
+func followImportBeforeWrite(tx *store.Tx, m Meta, old, u iam.User, c cause) {
+	if m.Version.Has(iam.OneWayToChange) {
+		return
+	}
+
+	endLostAccess(tx, m, old, u, cause{spares: ^signOut, signsOutAs: c.signsOutAs})
+	withdrawApplications(tx, m, old, u)
+	endLostAccess(tx, m, old, u, cause{spares: ^mailboxEnd})
+}
+
+// followRoleDeletionBeforeWrite withdraws no application.
+func followRoleDeletionBeforeWrite(tx *store.Tx, m Meta, old, u iam.User) {
+	if !m.Version.Has(iam.OneWayToChange) {
+		endLostAccess(tx, m, old, u, cause{spares: ^signOut})
+		keepPastAccess(tx, m, accessOfUser(old))
+	}
+}
+
+// followFeedAfterKeys comes after the fed passkeys and SSH keys. It calls between before the audit entries.
+func followFeedAfterKeys(tx *store.Tx, m Meta, old, u iam.User, c cause, between func()) {
+	if m.Version.Has(iam.OneWayToChange) {
+		between()
+		return
+	}
+
+	inferring := m
+	inferring.inferred = c.inferred
+	withdrawApplications(tx, inferring, old, u)
+	between()
+	grantedToUser(tx, m, old, u, "")
+}
+
+// holderOfMailbox knows only one spelling of an international domain until the rule is in force.
+func holderOfMailbox(tx *store.Tx, m Meta, address string) (iam.User, bool) {
+	if !m.Version.Has(iam.OneWayToChange) {
+		return tx.UserByEmail(address)
+	}
+	return access.UserByMailbox(&tx.Reader, address)
+}

@@ -1,0 +1,34 @@
+package archtest_test
+
+import (
+	"go/ast"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestOnlyTwoFunctionsWriteUsers: a writer that calls PutUser itself misses the next rule that changeUser gets.
+func TestOnlyTwoFunctionsWriteUsers(t *testing.T) {
+	var callers []string
+
+	for _, f := range sources(t) {
+		if f.isTest() || strings.HasPrefix(f.name, "internal/test/") || strings.HasPrefix(f.name, "bench/") {
+			continue
+		}
+
+		var function string
+		ast.Inspect(f.File, func(node ast.Node) bool {
+			if declared, ok := node.(*ast.FuncDecl); ok {
+				function = declared.Name.Name
+			}
+			if used, ok := node.(*ast.SelectorExpr); ok && used.Sel.Name == "PutUser" {
+				callers = append(callers, f.name+": "+function)
+			}
+			return true
+		})
+	}
+
+	if want := []string{"fsm/changeuser.go: changeUser", "fsm/changeuser.go: touchUser"}; !slices.Equal(callers, want) {
+		t.Errorf("PutUser is called by %q, want only %q", callers, want)
+	}
+}
