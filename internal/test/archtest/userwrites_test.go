@@ -17,7 +17,7 @@ func TestOnlyTwoFunctionsWriteUsers(t *testing.T) {
 		}
 
 		var function string
-		ast.Inspect(f.File, func(node ast.Node) bool {
+		ast.Inspect(f.tree, func(node ast.Node) bool {
 			if declared, ok := node.(*ast.FuncDecl); ok {
 				function = declared.Name.Name
 			}
