@@ -13,16 +13,15 @@ import (
 type consequences uint8
 
 const (
-	dating            consequences = 1 << iota // UpdatedAt becomes the present time
-	holdTakeover                               // an import can no longer lift the changed hold
-	signOut                                    // sessions and tokens end, see demoted
-	addressRequestEnd                          // a sign-out voids the request for a new email address
-	mailboxEnd                                 // the former mailbox no longer opens the account
-	applicationsEnd                            // sessions and keys end at the applications that the user has lost
-	auditing                                   // the audit log says what was given and taken
-	organizationExit                           // the former organization no longer has a way into the account
+	dating           consequences = 1 << iota // UpdatedAt becomes the present time
+	holdTakeover                              // an import can no longer lift the changed hold
+	signOut                                   // sessions and tokens end, see demoted
+	mailboxEnd                                // the former mailbox no longer opens the account
+	applicationsEnd                           // sessions and keys end at the applications that the user has lost
+	auditing                                  // the audit log says what was given and taken
+	organizationExit                          // the former organization no longer has a way into the account
 
-	lostAccess = holdTakeover | signOut | addressRequestEnd | mailboxEnd
+	lostAccess = holdTakeover | signOut | mailboxEnd
 )
 
 // cause says who changes a user. Every change has all consequences, except those that its cause spares.
@@ -44,7 +43,7 @@ var (
 	// byRule takes roles or groups away.
 	byRule = cause{sparedBefore: lostAccess}
 	// byInactivity disables an unused account.
-	byInactivity = cause{reason: "inactivity", sparedBefore: holdTakeover | addressRequestEnd | applicationsEnd}
+	byInactivity = cause{reason: "inactivity", sparedBefore: holdTakeover | applicationsEnd}
 	// byCenter disables a local account of a site.
 	byCenter = cause{reason: "by_center"}
 	// byDisplacement takes a name from an account, because a fed user has it.
@@ -115,9 +114,7 @@ func endLostAccess(tx *store.Tx, m Meta, old, next iam.User, c cause) {
 	if c.has(m, signOut) && (c.signsOutAs != nil || demoted(m, old, next)) {
 		endSessionsOf(tx, *cmp.Or(c.signsOutAs, &m), next.ID)
 		revokeIssued(tx, m, iam.RevokedUser, next.ID.String())
-		if c.has(m, addressRequestEnd) {
-			dropRequestedEmail(tx, m, next.ID)
-		}
+		dropRequestedEmail(tx, m, next.ID)
 	}
 
 	if c.has(m, mailboxEnd) && changesMailbox(old, next) {

@@ -217,18 +217,6 @@ func TestEveryWriterMakesALossAlike(t *testing.T) {
 	}
 }
 
-func TestImportsEndAddressRequestsAfterTheSwitch(t *testing.T) {
-	before := func(t *testing.T) (*machine, func(iam.User, lossOfUser)) {
-		m, write := importingWith(ImportBatch{})(t)
-		m.atVersion(OldestVersion)
-		return m, write
-	}
-
-	if got := aftermathOf(t, before, lossesOfUser[0]); !got.signedOut || got.requestEnded {
-		t.Errorf("got %+v", got)
-	}
-}
-
 const unicodeMailbox, punycodeMailbox = "ada@bücher.example", "ada@xn--bcher-kva.example"
 
 func TestFeedFreesBothSpellingsOfAMailbox(t *testing.T) {
@@ -264,4 +252,14 @@ func TestResumeRefusesBothSpellingsOfAMailbox(t *testing.T) {
 			t.Errorf("version %d: settled %v", at, settled)
 		}
 	}
+}
+
+func TestUpdateChecksReferencesBeforeNames(t *testing.T) {
+	m := peopled(t)
+	u := m.rowOfBob()
+	u.Username = "ann"
+	m.refuse(&UpdateUser{User: u}, iam.Conflict)
+
+	u.Roles = []iam.ID{id('r', 99)}
+	m.refuse(&UpdateUser{User: u}, iam.UnknownReference("roles", "role").Code)
 }

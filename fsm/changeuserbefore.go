@@ -17,13 +17,6 @@ func checkNamesFirst(tx *store.Tx, m Meta, u iam.User) error {
 	return checkNames(tx, u)
 }
 
-// takeFedMarks lets an update write what only a feed should.
-func takeFedMarks(m Meta, u *iam.User, from iam.User) {
-	if !m.Version.Has(iam.OneWayToChange) {
-		u.Fed, u.FedFactor, u.FedAdmin = from.Fed, from.FedFactor, from.FedAdmin
-	}
-}
-
 // followRegroupingAfterWrite audits the account's end last, and signs nobody out.
 func followRegroupingAfterWrite(tx *store.Tx, m Meta, old, u iam.User) {
 	if !m.Version.Has(iam.OneWayToChange) {
@@ -34,7 +27,7 @@ func followRegroupingAfterWrite(tx *store.Tx, m Meta, old, u iam.User) {
 	}
 }
 
-// followImportBeforeWrite withdraws applications before the mailbox, and leaves a request for a new address open.
+// followImportBeforeWrite withdraws applications before the mailbox.
 func followImportBeforeWrite(tx *store.Tx, m Meta, old, u iam.User, c cause) {
 	if m.Version.Has(iam.OneWayToChange) {
 		return

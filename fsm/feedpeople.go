@@ -194,7 +194,7 @@ func (f feeding) withdrawFromUser(old, u iam.User, was, is iam.FedRow) {
 		f.audit("password.set", u.ID.String())
 	}
 
-	why := cause{sparedBefore: holdTakeover | addressRequestEnd}
+	why := cause{spares: holdTakeover}
 	if reset || demoted(m, old, u) || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt {
 		if len(tx.SessionsOf(u.ID, 1)) > 0 {
 			f.audit("user.revoked", u.ID.String())

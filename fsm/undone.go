@@ -70,6 +70,8 @@ func keepAccessAway(tx *store.Tx, m Meta, change *iam.UndoneChange) bool {
 		return suspendClient(tx, m, change)
 	case change.SubjectType == iam.SubjectOrganization:
 		return suspendOrganization(tx, m, change)
+	case change.SubjectType == iam.SubjectProvider:
+		return suspendProvider(tx, m, change)
 	}
 
 	u, exists := tx.User(change.Subject)
@@ -199,6 +201,10 @@ func endRestoreSuspension(tx *store.Tx, m Meta, last iam.UndoneChange) {
 
 	if o, _ := tx.Organization(last.Subject); last.Enables && o.Disabled && o.SignOut == nil {
 		setOrganizationDisabled(tx, m, o, false)
+	}
+
+	if p, exists := providerOfUndone(tx, m, last); exists && last.Enables {
+		setProviderDisabled(tx, m, p, false)
 	}
 }
 

@@ -109,3 +109,44 @@ func TestEndedFactorLeavesNoWeakerAccount(t *testing.T) {
 		t.Errorf("settled %v, and got %+v", settled, m.rowOfBob())
 	}
 }
+
+func TestRestoreKeepsAProviderDisabled(t *testing.T) {
+	for _, c := range []struct {
+		kind             iam.UndoneKind
+		confirm          bool
+		exists, disabled bool
+	}{
+		{iam.UndoneDisabling, true, true, true},
+		{iam.UndoneDisabling, false, true, false},
+		{iam.UndoneDeletion, true, false, false},
+		{iam.UndoneDeletion, false, true, false},
+	} {
+		m := peopled(t)
+		m.atVersion(version)
+		p := provider(1, "corp")
+		m.do(&PutProvider{Provider: p})
+		m.do(&ListUndoneChanges{Changes: []iam.UndoneChange{{Kind: c.kind, SubjectType: iam.SubjectProvider, Subject: p.ID}}})
+		if !stored(m, (*store.Reader).Provider, p.ID).Disabled {
+			t.Errorf("%+v: the provider is enabled while its change is listed", c)
+		}
+
+		m.settleUndone(c.confirm, 1)
+		if got := stored(m, (*store.Reader).Provider, p.ID); got.ID.IsZero() == c.exists || got.Disabled != c.disabled {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+		m.check()
+	}
+}
+
+func TestConfirmPutsAHoldOnADisabledUser(t *testing.T) {
+	m := peopled(t)
+	u := m.rowOfBob()
+	u.Active = false
+	m.do(&UpdateUser{User: u, Source: iam.SourceSCIM})
+
+	m.do(&ListUndoneChanges{Changes: []iam.UndoneChange{{Kind: iam.UndoneDisabling, SubjectType: iam.SubjectUser, Subject: bob}}})
+	m.settleUndone(true, 1)
+	if u := m.rowOfBob(); u.Active || u.Hold.SourceMayEnable() {
+		t.Errorf("got %+v", u)
+	}
+}

@@ -18,6 +18,9 @@ func repeatChange(tx *store.Tx, m Meta, change *iam.UndoneChange) error {
 	if o, exists := tx.Organization(change.Subject); exists {
 		return repeatForOrganization(tx, m, o, change)
 	}
+	if p, exists := providerOfUndone(tx, m, *change); exists {
+		return repeatForProvider(tx, m, p, change)
+	}
 	return nil
 }
 
@@ -49,7 +52,7 @@ func repeatForUser(tx *store.Tx, m Meta, u iam.User, change iam.UndoneChange) er
 		return applyAndRecord(tx, m, &DeleteUser{ID: u.ID})
 	}
 
-	changed := userAfter(u, change)
+	changed := userAfter(m, u, change)
 	_, organizationExists := tx.Organization(changed.Organization)
 
 	switch {
@@ -59,28 +62,33 @@ func repeatForUser(tx *store.Tx, m Meta, u iam.User, change iam.UndoneChange) er
 		return nil
 	case u.Fed:
 		return errComesWithFeed()
-	case change.Kind == iam.UndoneSuspension || change.Kind == iam.UndoneDirectoryExit: // UpdateUser keeps these fields
+	case slices.ContainsFunc(iam.UserFields.Compare(&u, &changed), isKeptFromAdministrators):
 		putChangedUser(tx, m, changed, byRestore)
 		return nil
 	}
 	return applyAndRecord(tx, m, &UpdateUser{User: changed})
 }
 
+func isKeptFromAdministrators(d iam.Difference[iam.User]) bool { return d.By&iam.ByAdministrator == 0 }
+
 // userAfter returns a user's row with the change. Only a move gives access that the row lacks.
-func userAfter(u iam.User, change iam.UndoneChange) iam.User {
+func userAfter(m Meta, u iam.User, change iam.UndoneChange) iam.User {
+	for _, field := range iam.UserFields {
+		if field.Undone == change.Kind {
+			field.TakeAway(&u)
+			return u
+		}
+	}
+
 	terms, _ := u.RecordedTerms(change.Item)
 
 	switch {
-	case change.Kind == iam.UndoneDisabling && u.Active:
-		u.Active, u.Hold = false, iam.HoldDisabled
+	case change.Kind == iam.UndoneDisabling && (u.Active || m.Version.Has(iam.OneWayToChange)):
+		u.Active, u.Hold = false, iam.HoldDisabled // UpdateUser keeps a lock-down
 	case change.Kind == iam.UndoneSuspension:
 		u.Suspension.By |= change.Doubts
-	case change.Kind == iam.UndoneDirectoryExit:
-		u.LeftDirectory = true
 	case change.Kind == iam.UndoneExpiry && iam.EndsLater(u.ExpiresAt, change.Until):
 		u.ExpiresAt = change.Until
-	case change.Kind == iam.UndoneOutsider:
-		u.Outsider = true
 	case change.Kind == iam.UndoneMove:
 		u.Organization = change.Item
 	case change.Kind == iam.UndoneRoleLoss && change.Item.IsZero():

@@ -188,7 +188,6 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 		u = c.Answer.Limit(&tx.Reader, old, u)
 	}
 	iam.UserFields.Protect(&old, &u, iam.ByAdministrator)
-	takeFedMarks(m, &u, c.User)
 	settleUser(tx, m, old, &u)
 	if old.Verified != u.Verified || changesMailbox(old, u) { // only administrators change these here
 		u.Holder = iam.HolderVouched

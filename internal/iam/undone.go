@@ -34,7 +34,7 @@ type UndoneChange struct {
 
 	// Kept is the encoded row that had the credential, so that the credential can return.
 	Kept []byte `cbor:"18,keyasint,omitempty"`
-	// Enables says that the client or organization is disabled only because of the list.
+	// Enables says that the client, organization or provider is disabled only because of the list.
 	Enables bool `cbor:"19,keyasint,omitempty"`
 }
 
@@ -44,7 +44,7 @@ const MaxUndoneText = 255
 // UndoneKind says what an UndoneChange did. The values are stored.
 type UndoneKind string
 
-// The changes that suspend a user, a client or an organization.
+// The changes that suspend a user, a client, an organization or a provider.
 const (
 	UndoneDeletion      UndoneKind = "deleted"
 	UndoneDisabling     UndoneKind = "disabled"
@@ -77,10 +77,19 @@ const (
 	UndoneSettings  UndoneKind = "settings_changed"
 )
 
-var suspendingKinds = []UndoneKind{
-	UndoneDeletion, UndoneDisabling, UndoneLockDown, UndoneLock, UndoneBlock, UndoneSuspension,
-	UndoneDirectoryExit, UndoneExpiry, UndoneOutsider, UndoneMove, UndoneRoleLoss, UndoneGroupLoss, UndoneScopeLoss,
-}
+var suspendingKinds = func() []UndoneKind {
+	kinds := []UndoneKind{
+		UndoneDeletion, UndoneDisabling, UndoneLockDown, UndoneLock, UndoneBlock, UndoneSuspension,
+		UndoneExpiry, UndoneMove, UndoneRoleLoss, UndoneGroupLoss, UndoneScopeLoss,
+	}
+
+	for _, field := range UserFields {
+		if field.Undone != "" {
+			kinds = append(kinds, field.Undone)
+		}
+	}
+	return kinds
+}()
 
 // UndoneKinds returns all kinds.
 func UndoneKinds() []UndoneKind {

@@ -104,9 +104,9 @@ var UserFields = Fields[User]{
 	{Go: "LockedUntil", By: BySource | BySite, Is: startTime(func(u *User) *Time { return &u.LockedUntil })},
 	{Go: "Holder", By: BySource, Is: plain(func(u *User) *Holder { return &u.Holder })},
 	{Go: "ConfirmedApart", By: BySource, Is: plain(func(u *User) *Time { return &u.ConfirmedApart })},
-	{Go: "Fed", By: BySource, Is: plain(func(u *User) *bool { return &u.Fed })},
-	{Go: "FedFactor", By: BySource, Is: restriction(func(u *User) *bool { return &u.FedFactor })},
-	{Go: "FedAdmin", By: BySource, Is: permission(func(u *User) *bool { return &u.FedAdmin })},
+	{Go: "Fed", By: editable, Is: plain(func(u *User) *bool { return &u.Fed })},
+	{Go: "FedFactor", By: editable, Is: restriction(func(u *User) *bool { return &u.FedFactor })},
+	{Go: "FedAdmin", By: editable, Is: permission(func(u *User) *bool { return &u.FedAdmin })},
 
 	{Go: "Suspension", By: AtCreation, Loss: CutsAccess, Is: suspensionOfUser},
 	{

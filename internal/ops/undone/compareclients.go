@@ -32,7 +32,7 @@ func (s *step) compareClient(row store.RowChange) {
 	s.setStanding(about, slices.Concat(
 		changesIf(
 			when(lockedDown, iam.UndoneLockDown),
-			when(was.Active && !now.Active && !lockedDown, iam.UndoneDisabling),
+			when(isDisabledBy(iam.ClientFields.Compare(&was, &now)) && !lockedDown, iam.UndoneDisabling),
 		),
 		s.scopeChanges(was, now),
 		narrowing(narrowedRules(was, now)...),

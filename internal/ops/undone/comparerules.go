@@ -9,8 +9,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// The changes in this file are only listed. They concern many people at once, and are often the very mistake that the
-// restore is meant to undo.
+// The changes in this file are only listed, except that a provider stays disabled. They concern many people at once,
+// and are often the very mistake that the restore is meant to undo.
 
 // setNarrowing lists what a rule has lost, or that it is gone.
 func (s *step) setNarrowing(about subject, row store.RowChange, words []string) {
@@ -84,12 +84,23 @@ func (s *step) compareGroup(row store.RowChange) {
 	s.setNarrowing(subject{iam.SubjectGroup, was.ID, was.Name}, row, words)
 }
 
+// compareProvider keeps a disabled or deleted provider disabled, or its next answer would let its people back in.
 func (s *step) compareProvider(row store.RowChange) {
-	if was, existed := s.was.Provider(idAt(row, 0)); existed {
-		now := decode[iam.Provider](s, row)
-		now.Title = was.Title
-		s.setNarrowing(subject{iam.SubjectProvider, was.ID, was.Name}, row, iam.ProviderFields.Differences(&was, &now))
+	was, existed := s.was.Provider(idAt(row, 0))
+	if !existed {
+		return
 	}
+
+	about := subject{iam.SubjectProvider, was.ID, was.Name}
+	if s.noteDeletion(was.ID, row) {
+		s.addStanding(about, iam.UndoneChange{Kind: iam.UndoneDeletion})
+		return
+	}
+
+	now := decode[iam.Provider](s, row)
+	changes := changesIf(when(now.Disabled && !was.Disabled, iam.UndoneDisabling))
+	now.Title, now.Disabled = was.Title, was.Disabled
+	s.setStanding(about, append(changes, narrowing(iam.ProviderFields.Differences(&was, &now)...)...))
 }
 
 func (s *step) compareWebhook(row store.RowChange) {

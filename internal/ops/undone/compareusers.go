@@ -97,24 +97,36 @@ func (s *step) statusChanges(was, now iam.User) []iam.UndoneChange {
 	// A user who was disabled before the lock-down keeps that change too.
 	isDisabling := func(f finding) bool { return f.Kind == iam.UndoneDisabling }
 	wasDisabledFirst := slices.ContainsFunc(s.standing[was.ID], isDisabling)
-	disabled := was.Active && !now.Active && (!lockedDown || wasDisabledFirst)
+	differences := iam.UserFields.Compare(&was, &now)
+	disabled := isDisabledBy(differences) && (!lockedDown || wasDisabledFirst)
 
 	locked := now.LockedUntil == iam.LockedByAdministrator && was.LockedUntil != iam.LockedByAdministrator
 	doubts := now.Suspension.By &^ was.Suspension.By &^ iam.DoubtOfRestore
 	expiry := iam.UndoneChange{Kind: iam.UndoneExpiry, Until: now.ExpiresAt}
 
-	return changesIf(
+	changes := changesIf(
 		when(lockedDown, iam.UndoneLockDown),
 		when(disabled, iam.UndoneDisabling),
 		when(locked, iam.UndoneLock),
 		when(now.Blocked && !was.Blocked && !lockedDown, iam.UndoneBlock),
-		when(now.LeftDirectory && !was.LeftDirectory, iam.UndoneDirectoryExit),
-		when(now.Outsider && !was.Outsider && now.Organization.IsZero(), iam.UndoneOutsider),
 		s.moveOf(was, now),
 		conditional{doubts != 0, iam.UndoneChange{Kind: iam.UndoneSuspension, Doubts: doubts}},
 		conditional{iam.EndsLater(was.ExpiresAt, now.ExpiresAt), expiry},
 		conditional{was.Superuser && !now.Superuser, iam.UndoneChange{Kind: iam.UndoneRoleLoss, Detail: "superuser"}},
 	)
+
+	for _, d := range differences {
+		cameWithMove := d.Undone == iam.UndoneOutsider && !now.Organization.IsZero()
+		if d.Lost && d.Undone != "" && !cameWithMove {
+			changes = append(changes, iam.UndoneChange{Kind: d.Undone})
+		}
+	}
+	return changes
+}
+
+// isDisabledBy also counts a new hold on a user or client that was disabled already, or a source could enable it.
+func isDisabledBy[R any](differences iam.Comparison[R]) bool {
+	return differences.Of("Active").Lost || differences.Of("Hold").Lost
 }
 
 // membershipChanges leaves out the memberships that have reached the end that the chosen state knows, and those that

@@ -146,3 +146,46 @@ func TestBroadSelectionsSettleOnlyWhatIsSafe(t *testing.T) {
 		}
 	}
 }
+
+func TestLaterDisablingsSuspend(t *testing.T) {
+	ada := iam.User{ID: iam.NewID(), Username: "ada"} // SCIM has disabled her
+	app := iam.Client{ID: iam.NewID(), ClientID: "app"}
+	corp := iam.Provider{ID: iam.NewID(), Name: "corp"}
+	chosen := func(tx *store.Tx) {
+		tx.PutUser(ada)
+		tx.PutClient(app)
+		tx.PutProvider(corp)
+	}
+
+	held, heldApp, disabled := ada, app, corp
+	held.Hold, heldApp.Hold, disabled.Disabled = iam.HoldDisabled, iam.HoldDisabled, true
+
+	for want, later := range map[string]func(*store.Tx){
+		"ada disabled":  func(tx *store.Tx) { tx.PutUser(held) },
+		"app disabled":  func(tx *store.Tx) { tx.PutClient(heldApp) },
+		"corp disabled": func(tx *store.Tx) { tx.PutProvider(disabled) },
+		"corp deleted":  func(tx *store.Tx) { tx.DeleteProvider(corp.ID) },
+	} {
+		comparison := Compare(stateWith(t, chosen))
+		check(t, comparison.AddState(stateWith(t, chosen, later), false))
+		changes, err := comparison.Changes()
+		check(t, err)
+
+		if len(changes) != 1 || !changes[0].Suspends() || changes[0].Name+" "+string(changes[0].Kind) != want {
+			t.Errorf("got %+v, want %q", changes, want)
+		}
+	}
+}
+
+// TestRestoreKnowsEveryLoss fails for a new field whose loss a restore would undo without a word.
+func TestRestoreKnowsEveryLoss(t *testing.T) {
+	comparedByHand := []string{
+		"Active", "Superuser", "Organization", "Roles", "Groups", "Memberships", "ExpiresAt", "Suspension",
+	}
+
+	for _, field := range iam.UserFields {
+		if field.Loss != 0 && field.Undone == "" && !slices.Contains(comparedByHand, field.Go) {
+			t.Errorf("the row of %s needs a kind in Undone", field.Go)
+		}
+	}
+}
