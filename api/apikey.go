@@ -10,8 +10,8 @@ type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 	Scopes []string `json:"scopes,omitzero"`
 	// The number of days until the key expires, from 1 to 730. The default is 90.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
-	// The client_id of the application in which a user will use this API key. The key gets that application's audiences, access rules and
-	// claims. This field applies only to the keys of users.
+	// The client_id of the API or application in which a user will use this API key. The key gets its audiences, access rules and
+	// claims. An API accepts only the keys that name it. This field applies only to the keys of users.
 	Application string `json:"application,omitzero"`
 }
 

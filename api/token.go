@@ -171,8 +171,8 @@ type Introspection struct {
 	// Present if the token came from a token exchange. Its field `sub` names the client that acts for the person (RFC 8693 §4.1).
 	Actor map[string]string `json:"act,omitzero"`
 
-	// Claims are the mapped claims of the token's client, which are further members of the answer. Package client fills them in, as
-	// encoding/json does an any.
+	// Claims are the further fields of the answer: for an API its own claims, and otherwise the mapped claims of the token's client.
+	// Package client fills them in, as encoding/json does an any. An API's claim without a value is nil.
 	Claims map[string]any `json:"-"`
 }
 

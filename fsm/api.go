@@ -1,6 +1,9 @@
 package fsm
 
 import (
+	"errors"
+	"slices"
+
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -16,4 +19,51 @@ func versionOfAPI(c *iam.Client) uint64 {
 
 func checkAPIAudiences(tx *store.Tx, old, next iam.Client) error {
 	return access.CheckAPIAudiences(access.Moment{State: &tx.Reader}, old, next)
+}
+
+func (c *ImportBatch) needsVersion() (version uint64) {
+	for i := range c.Clients {
+		version = max(version, versionOfAPI(&c.Clients[i].Client))
+	}
+	return version
+}
+
+func (c *StageFeed) needsVersion() (version uint64) {
+	for _, change := range c.Part.Changes {
+		if change.Client != nil {
+			version = max(version, versionOfAPI(&change.Client.Client))
+		}
+	}
+	return version
+}
+
+// refusesAPIAudience refuses an imported client that CreateClient would refuse for the audience of an API.
+func (b *importing) refusesAPIAudience(old, c iam.Client) bool {
+	refusal, isRefused := errors.AsType[*iam.Error](checkAPIAudiences(b.tx, old, c))
+	if isRefused {
+		b.refuse(iam.ImportClient, c.ID, refusal.Fields[0].Field, refusal.Fields[0].Message)
+	}
+	return isRefused
+}
+
+// mayChangeAPIClaims tells whether a command must be confirmed like a revocation, because an API may be told another
+// value afterwards. Any value can be a limit, and joining a group can lower it. So this looks at the written rows, and
+// not at the kind of command. A retry writes nothing, but confirms the first attempt.
+func mayChangeAPIClaims(tx *store.Tx, m Meta, result Result, changes []store.Change) bool {
+	isRetry := result.Index != m.Index
+	isSourceOfClaims := func(c store.Change) bool {
+		switch row := c.Row.(type) {
+		case iam.User:
+			return row.Version == m.Index // sign-ins keep the version
+		case iam.Client:
+			return row.IsAPI() && row.Version == m.Index
+		case iam.Role, iam.Group:
+			return !c.Unreferenced
+		case iam.Factor:
+			return row.MayConfirmAddress()
+		}
+		return false
+	}
+
+	return (isRetry || slices.ContainsFunc(changes, isSourceOfClaims)) && len(tx.ClientsNaming(iam.APIsMark, 1)) > 0
 }

@@ -48,8 +48,9 @@ func (f *FSM) applyEntry(tx *store.Tx, entry *raft.Log) (any, error) {
 
 	m := Meta{Origin: e.Origin, Index: entry.Index, At: tx.Meta.Time, Version: iam.CommandVersion(max(1, tx.Meta.Needs))}
 	tx.BeginEntry(m.Version)
+	earlier := tx.Changed()
 	response, err := applyOnce(tx, m, cmd)
-	response.Revokes = response.Revokes || Revokes(cmd)
+	response.Revokes = response.Revokes || Revokes(cmd) || mayChangeAPIClaims(tx, m, response.Result, tx.ChangesSince(earlier))
 
 	if err == nil {
 		err = tx.Err()

@@ -98,7 +98,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	c := b.mergedClient(row, old, exists, p, rec)
 	clientDetails.merge(&c, &row.Client, rec.Details, marks)
 
-	if b.refusesAssociations(old, c) {
+	if b.refusesAssociations(old, c) || b.refusesAPIAudience(old, c) {
 		b.takeRestOfClient(sent)
 		return false, nil
 	}

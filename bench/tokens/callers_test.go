@@ -2,13 +2,16 @@ package tokens_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/bench"
 	"github.com/keystone-auth/keystone/bench/limits"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/internal/test/testbench"
 )
@@ -102,4 +105,37 @@ func BenchmarkCookiesBesideEarlierRelease(b *testing.B) {
 	theirs := visitors(testbench.StartProgram(b, earlier.Program(b), 1, behindProxy))
 	row := costRow(0.85, "caller-cookie-release", proxiedCookie, "release "+earlier.Version)
 	testbench.CompareCosts(b, row, ours, theirs)
+}
+
+// BenchmarkAPI has twelve APIs with five claims each, and measures one whose values come last in each person's row.
+func BenchmarkAPI(b *testing.B) {
+	people := *crowd / 5
+	c := startCompany(testbench.Start(b, 1))
+	asAPI := *c
+
+	var audiences []string
+	for i := range 12 {
+		name := fmt.Sprintf("api-%02d", i)
+		request := api.CreateClientRequest{ClientID: name, Audiences: []string{"https://" + name + ".example"}}
+		request.Protocol = api.To(iam.ProtocolAPI)
+		request.Claims = api.To(map[string]api.Claim{
+			"mail":  {From: "email"},
+			"teams": {From: "groups"},
+			"limit": {From: "attributes.limit_" + name, Value: "5000", Type: "number"},
+			"tier":  {From: "attributes.tier_" + name, Value: "gold"},
+			"desk":  {From: "attributes.desk_" + name},
+		})
+
+		asAPI.service = bench.Target{ClientID: name, ClientSecret: c.CreateApplication(request)}
+		audiences = request.Audiences
+	}
+
+	for _, id := range []string{c.shop.ClientID, c.service.ClientID} {
+		_, err := c.Nodes[0].Operator.PatchClient(b.Context(), id, api.PatchClientRequest{Audiences: api.To(audiences)})
+		testbench.Check(b, err)
+	}
+
+	tokens := c.signTokens(b, people)
+	row := costRow(1.2, "caller-api", "an API's introspection with five claims", plainCheck)
+	testbench.CompareCosts(b, row, asAPI.warmChecks(b, tokens), c.warmChecks(b, tokens))
 }

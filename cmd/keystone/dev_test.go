@@ -142,6 +142,7 @@ func TestDevToken(t *testing.T) {
 	}
 
 	run("", "client", "create", "orders", "--audience", "https://orders.example")
+	run("", "client", "create", "trades", "--kind", "api", "--audience", "https://trades.example", "--claim", "limit=attributes.max")
 	first := run("", "dev", "token")
 	for _, c := range []struct{ token, reader, want string }{
 		{run("", "dev", "token", "--scope", "read:orders", "--role", "buyer", "--group", "Sales"), "orders", `"scope":"read:orders"`},
@@ -151,6 +152,9 @@ func TestDevToken(t *testing.T) {
 		{run("", "dev", "token", "--user", "kim"), "orders", `"active":false`},
 		{run("", "dev", "token", "--service", "--scope", "read:orders"), "orders", `"sub":"dev-token"`},
 		{run("", "dev", "token", "--audience", "https://billing.example"), "orders", `"reason":"wrong_audience"`},
+		{run("", "dev", "token", "--api", "trades", "--attribute", "max=5"), "trades", `"limit":"5"`},
+		{run("", "dev", "token", "--api", "trades", "--service"), "trades", `"limit":null`},
+		{first, "trades", `"reason":"wrong_audience"`},
 		{first, "orders", `"reason":"active"`},
 		{first, dev.Client.ID, `"reason":"active"`},
 	} {

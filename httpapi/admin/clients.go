@@ -173,7 +173,13 @@ func (a *API) createClient(ctx context.Context, x *engine.Exchange, r api.Create
 	if err != nil {
 		return api.Client{}, err
 	}
-	return applied(a, x, a.clientFor(x))(a.Resources.Clients().Create(ctx, editOf(x), spec))
+
+	p, err := a.Resources.Clients().Create(ctx, editOf(x), spec)
+	out, err := applied(a, x, a.clientFor(x))(p, err)
+	if err == nil {
+		out.Warnings = append(out.Warnings, p.Notes...)
+	}
+	return out, err
 }
 
 // describeClient returns a client as administrators see it. secret is empty unless it was just created.

@@ -138,3 +138,7 @@ func (k DataKey) Bound() []byte { return []byte("data key " + k.Name) }
 
 // DataKeyFactors seals the seeds of authenticator apps.
 const DataKeyFactors = "factors"
+
+// MayConfirmAddress tells whether a person has just turned on email codes. That confirms their address, but leaves the
+// version of their row unchanged.
+func (f Factor) MayConfirmAddress() bool { return f.Kind == FactorEmail && f.LastUsed == 0 }

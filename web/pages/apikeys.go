@@ -2,6 +2,7 @@ package pages
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,7 +25,8 @@ type APIKeys struct {
 	Closed       bool   // no further key can be made
 	SignIn       string // where to sign in again before a key can be created; "" = not needed
 	Scopes       []Scope
-	Applications []Field // names and client_ids
+	APIs         []Field // names and client_ids
+	Applications []Field
 	Entered      NewAPIKey
 }
 
@@ -35,6 +37,21 @@ type NewAPIKey struct {
 }
 
 func (k NewAPIKey) lasts(days int) bool { return strconv.Itoa(days) == cmp.Or(k.Days, "90") }
+
+// choices puts the APIs first, so that the form's default is a key that works: no API accepts a key that is not for it.
+func (p APIKeys) choices(t *texts) []Field {
+	return slices.Concat(p.APIs, []Field{{Name: t.APIKeys.NoApplication}}, p.Applications)
+}
+
+func (p APIKeys) choiceLabel(t *texts) string {
+	if len(p.APIs) > 0 {
+		return t.APIKeys.APIOrApplication
+	}
+	return t.APIKeys.Application
+}
+
+// hasChosen is false in a new form, in which the browser selects the first choice.
+func (k NewAPIKey) hasChosen(choice Field) bool { return k.Days != "" && k.Application == choice.Value }
 
 // APIKey is a key without its secret.
 type APIKey struct {

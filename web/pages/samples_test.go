@@ -474,6 +474,7 @@ var samples = []sample{
 				Expires:     now.AddDate(0, 3, 0),
 				Used:        now,
 			}},
+			APIs:         []Field{{Name: "Trading API", Value: "trades"}},
 			Applications: []Field{{Name: "Northwind Orders", Value: "orders"}},
 		},
 		"key-secret keys name days application key-create keys-back",

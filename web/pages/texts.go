@@ -110,7 +110,7 @@ type texts struct {
 	}
 	APIKeys struct {
 		Title, Explain, Open, New, Ends, Name, Lifetime, Days, Application, NoApplication, Scopes, Create, Created string
-		Revoke, Revoked, Refused, Expires, Used, Unused, Closed, Again, WasCreated, WasRevoked                     string
+		Revoke, Revoked, Refused, Expires, Used, Unused, Closed, Again, WasCreated, WasRevoked, APIOrApplication   string
 	}
 	Applications struct {
 		Title, None string

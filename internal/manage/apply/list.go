@@ -312,7 +312,7 @@ func (l list[R, S]) patch(ctx context.Context, x *run, old stored[R, S], spec S,
 		return err
 	}
 
-	x.result.Notes = append(x.result.Notes, p.Ended...)
+	x.result.Notes = append(append(x.result.Notes, p.Ended...), p.Notes...)
 	if l.warn != nil {
 		if warning := l.warn(old.row, p.Row); warning != "" {
 			x.note("The %s %s %s", l.noun, l.labelOf(spec), warning)

@@ -134,13 +134,6 @@ func (s *Service) checkOrganizationClaims(old, next iam.Client) error {
 	})
 }
 
-// checkAPIAudiences repeats the state machine's check, for dry runs and for a public URL that only the nodes know.
-func (s *Service) checkAPIAudiences(old, next iam.Client) error {
-	return s.State.Read(func(r *store.Reader) error {
-		return access.CheckAPIAudiences(access.Moment{State: r, Settings: s.View.Settings}, old, next)
-	})
-}
-
 // clientSecrets are the secrets that a request has in plain text.
 type clientSecrets struct {
 	own            string // the secret of a new client, or "" to generate one
@@ -156,7 +149,12 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 	if next.MapsProviderClaim() && !old.MapsProviderClaim() {
 		return nil, iam.Invalid("claims."+iam.ProviderClaim, "uses a reserved name: choose another name for the claim")
 	}
-	if err := cmp.Or(s.checkOrganizationClaims(old, next), s.checkAPIAudiences(old, next)); err != nil {
+	if err := s.checkOrganizationClaims(old, next); err != nil {
+		return nil, err
+	}
+
+	notes, err := s.checkAPIAudiences(old, next)
+	if err != nil {
 		return nil, err
 	}
 
@@ -164,6 +162,7 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 	p := &Plan[iam.Client]{
 		Row:         next,
 		Differences: iam.ClientFields.Differences(&old, &next),
+		Notes:       notes,
 		freshSecret: needsSecret && ownSecret == "",
 	}
 	if len(p.Differences) > 0 {

@@ -69,6 +69,7 @@ type Plan[R any] struct {
 	Secret      string   // the secret that was set when the plan was applied; it is shown only once
 	Index       uint64   // the log index, once the plan is applied
 	Ended       []string // a sentence for each kind of credential that applying has ended
+	Notes       []string // sentences about access that the change gives, and that its author may not expect
 
 	// missingKeys are the algorithms for which a signing key must be generated first.
 	missingKeys []string

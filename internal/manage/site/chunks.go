@@ -24,6 +24,8 @@ type Row struct {
 	// the row.
 	Reset  iam.AccountReset `cbor:"760,keyasint,omitzero"`
 	Joined iam.AccountReset `cbor:"761,keyasint,omitzero"`
+	// API takes the place of Body for an API. A site that does not know APIs then can't read the row, and stores nothing.
+	API []byte `cbor:"770,keyasint,omitempty"`
 }
 
 type digest = [sha256.Size]byte
@@ -136,6 +138,9 @@ func changeOf(raw []byte) (iam.FeedChange, error) {
 	case iam.FedKindGroup:
 		c.Group = decodeBody[iam.FedGroup](row)
 	case iam.FedKindClient:
+		if row.API != nil {
+			row.Body = row.API
+		}
 		c.Client = decodeBody[iam.FedClient](row)
 	case iam.FedKindUser:
 		c.User = decodeBody[iam.FedUser](row)

@@ -19,6 +19,7 @@ type restriction struct {
 const needsKeycloakOptions = "keycloak_options"
 
 var restrictions = []restriction{
+	{"api", "the kind API", isAPI},
 	{needsKeycloakOptions, "Keycloak compatibility options (such as Keycloak-style tokens or wildcard redirect URIs)", func(c iam.FeedChange) bool {
 		return c.Client != nil && c.Client.Client.HasKeycloakOptions()
 	}},
@@ -27,6 +28,21 @@ var restrictions = []restriction{
 	{"workload", "a workload identity", func(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.Workload != nil }},
 	{"outsider", "the outsider mark", func(c iam.FeedChange) bool { return c.User != nil && c.User.Outsider }},
 	{"organization", "an organization", isOwnedByOrganization},
+}
+
+func isAPI(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.IsAPI() }
+
+// leaveOutAPIs is for a site whose cluster does not know APIs yet. The first feed after its upgrade brings them.
+func (d *difference) leaveOutAPIs() {
+	steps := len(d.steps)
+	d.steps = slices.DeleteFunc(d.steps, func(s step) bool {
+		if s.key.kind != iam.FedKindClient || s.raw == nil {
+			return false
+		}
+		c, _ := changeOf(s.raw) // it was read once before
+		return isAPI(c)
+	})
+	d.added -= steps - len(d.steps)
 }
 
 // needsOf returns the Needs of a row.

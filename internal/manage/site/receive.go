@@ -118,6 +118,9 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 
 	if err := f.State.Read(func(r *store.Reader) (err error) {
 		d, repeated, err = a.compare(r, f.Now())
+		if !r.CommandVersion().Has(iam.APIsAreKnown) {
+			d.leaveOutAPIs()
+		}
 		return err
 	}); err != nil || repeated || dryRun {
 		return d, repeated, err

@@ -100,7 +100,12 @@ func rowOf(c iam.FeedChange) Row {
 		iam.FedKindGroup:  c.Group,
 		iam.FedKindClient: c.Client,
 	}
-	return Row{Kind: c.Kind, ID: c.ID, Body: store.Encode(bodies[c.Kind]), Needs: needsOf(c)}
+
+	row := Row{Kind: c.Kind, ID: c.ID, Body: store.Encode(bodies[c.Kind]), Needs: needsOf(c)}
+	if isAPI(c) {
+		row.Body, row.API = nil, row.Body
+	}
+	return row
 }
 
 func (s *snapshot) describe(r *store.Reader, people int) {

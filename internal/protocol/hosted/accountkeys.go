@@ -117,6 +117,10 @@ func (s *Site) describeAPIKeys(ctx context.Context, b *iam.Browser, page *pages.
 			return err
 		}
 
+		if api, known := s.SignIn.OAuth.View.Client(k.ClientID); known && api.IsAPI() {
+			shown.Application = api.Name
+		}
+
 		shown.Suspended = s.SignIn.OAuth.IsSuspended(k)
 		if k.LastUsed != 0 {
 			shown.Used = k.LastUsed.Std()
@@ -128,6 +132,9 @@ func (s *Site) describeAPIKeys(ctx context.Context, b *iam.Browser, page *pages.
 	page.Closed = len(all) >= iam.MaxAPIKeys || s.SignIn.OAuth.View.Settings().NoPersonalKeys
 	choices, err := s.SignIn.OAuth.KeyChoicesOf(*b)
 	page.Scopes = s.describeScopes(choices.Scopes)
+	for _, api := range choices.APIs {
+		page.APIs = append(page.APIs, pages.Field{Name: api.Name, Value: api.ClientID})
+	}
 	for _, app := range choices.Applications {
 		page.Applications = append(page.Applications, pages.Field{Name: app.Name, Value: app.ClientID})
 	}

@@ -2,6 +2,7 @@ package oauth
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
@@ -34,6 +35,23 @@ func (s *Service) wouldAccept(r *store.Reader, api *iam.Client, c *token.Claims)
 	return access.AdmitToClient(r, user, api, access.StrengthOfToken(c.ACR, c.AMR)) == access.Admitted
 }
 
+// noteRefusedAudiences explains the renamed audiences in a token's claim aud, which is a text or a list.
+func noteRefusedAudiences(aud any) (notes []string) {
+	all, isList := aud.([]any)
+	if !isList {
+		all = []any{aud}
+	}
+
+	for _, one := range all {
+		signed, _ := one.(string)
+		if audience, wasRefused := strings.CutPrefix(signed, iam.RefusedAudience); wasRefused {
+			notes = append(notes, "When the token was issued, the API with the audience "+audience+" did not admit its owner. "+
+				"If that API only verifies signatures, it refuses the token's audience.")
+		}
+	}
+	return notes
+}
+
 // notForAPI is the refusal of a token or key that is not for an API.
 func (s *Service) notForAPI(c *token.Claims, api *iam.Client) error {
 	problem, remedy := s.explainNotForAPI(c, api)
@@ -48,7 +66,8 @@ func (s *Service) explainNotForAPI(c *token.Claims, api *iam.Client) (problem, r
 	client, known := s.View.Client(c.ClientID)
 	switch {
 	case c.APIKey && c.Type == token.TypeAccess:
-		return "The API key " + notFor, "Create a key for this API on the account page."
+		return "The API key " + notFor, "Create a key for this API: on the account page, " +
+			"or with keystone api-key create NAME --user USER --application " + api.ClientID
 	case !known || client.IsAPI():
 		return "The token " + notFor, "Get a token through a client that lists this audience."
 	case slices.Contains(client.Audiences, audience):

@@ -135,17 +135,22 @@ func (s *Service) keyRevocation(ctx context.Context, raw string) (fsm.Command, e
 // KeyChoices are what a person can put into a key.
 type KeyChoices struct {
 	Scopes       []string
+	APIs         []iam.Client
 	Applications []iam.Client
 }
 
-// KeyChoicesOf returns the scopes and the applications for which somebody can make a key in their browser.
+// KeyChoicesOf returns the scopes, APIs and applications for which somebody can make a key in their browser.
 func (s *Service) KeyChoicesOf(b iam.Browser) (c KeyChoices, err error) {
 	err = s.withSubject(b.UserID, func(r *store.Reader, subject *access.Subject) error {
 		c.Scopes = access.Filter(subject.Scopes(), func(scope string) bool { return !iam.OpensKeystone(scope) || r.IsNamesakeScope(scope) })
 		r.ShareRows()
 		for _, app := range r.Clients(iam.ID{}, math.MaxInt) {
 			key := iam.APIKey{Owner: b.UserID, ClientID: app.ClientID, ACR: b.ACR}
-			if len(app.RedirectURIs) > 0 && access.AdmitAPIKey(s.moment(r), key) == nil {
+			isOffered := (app.IsAPI() || len(app.RedirectURIs) > 0) && access.AdmitAPIKey(s.moment(r), key) == nil
+			switch {
+			case isOffered && app.IsAPI():
+				c.APIs = append(c.APIs, app)
+			case isOffered:
 				c.Applications = append(c.Applications, app)
 			}
 		}

@@ -51,6 +51,7 @@ func (s *Service) ExplainToken(ctx context.Context, pasted, clientID string) (ou
 		Genuine: found.Issued != nil || found.Flaw.Genuine(),
 	}
 	if out.Active {
+		out.Notes = append(out.Notes, noteRefusedAudiences(out.Claims["aud"])...)
 		err = json.Unmarshal(found.Answer, &out.Answer)
 	}
 	if err = cmp.Or(err, s.View.Damage()); err != nil {
@@ -90,6 +91,10 @@ func (s *Service) verdictOn(m access.Moment, f view.Finding, reader *iam.Client,
 	case view.StageSession, view.StageSubject:
 		return verdictOnSubject(m, f.Issued)
 	case view.StageAudience:
+		if reader.IsAPI() {
+			problem, remedy := s.explainNotForAPI(f.Worth, reader)
+			return tokenVerdict{stage, problem, remedy}
+		}
 		return verdictOnAudience(f.Worth, reader)
 	case view.StageRules:
 		return verdictOnRules(m, f.Worth, reader)

@@ -142,7 +142,7 @@ func (m *memory) take(c store.Change) (rebuild bool) {
 			m.rights.outdatePerson(r.User)
 		}
 	case iam.Factor:
-		if mayConfirmAddress(r) {
+		if r.MayConfirmAddress() {
 			m.rights.outdatePerson(r.User)
 		}
 	case iam.Role, iam.Scope, iam.Group, iam.Provider, iam.Organization:
@@ -174,10 +174,6 @@ func (m *memory) take(c store.Change) (rebuild bool) {
 	}
 	return false
 }
-
-// mayConfirmAddress tells whether a person has just turned on email codes. That confirms their address, but leaves the
-// version of their row unchanged.
-func mayConfirmAddress(f iam.Factor) bool { return f.Kind == iam.FactorEmail && f.LastUsed == 0 }
 
 func (m *memory) revoke(r iam.Revocation, deleted bool) {
 	switch r.Kind {

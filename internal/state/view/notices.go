@@ -201,7 +201,7 @@ func (n *noticeBuilder) tagOf(row any, deleted bool) (_ string, known bool) {
 	case iam.Link:
 		return when(deleted || r.LastUsed == 0, userTag, r.User)
 	case iam.Factor:
-		return when(deleted || r.Suspended || mayConfirmAddress(r), userTag, r.User)
+		return when(deleted || r.Suspended || r.MayConfirmAddress(), userTag, r.User)
 	case iam.Consent:
 		return when(deleted, userTag, r.User)
 	case iam.Block:

@@ -59,6 +59,18 @@ def test_a_service_tells_organizations_apart():
         assert (ada["plan"], bob.get("plan")) == ("gold, yearly", None)
 
 
+def test_an_api_gets_its_claims_also_from_the_cache():
+    with DevServer(program=PROGRAM) as server:
+        flags = ["--kind=api", "--audience=https://trades.example", "--claim=limit=attributes.max", "--cache-lease"]
+        server.run("client", "create", "trades", *flags)
+        token = server.token("ada", api="trades", attributes={"max": "500"})
+        with Introspector(**server.api_options("trades"), cache_lease=True, timeout=PATIENT) as tokens:
+            assert [tokens.verify(token)["limit"] for _ in range(3)] == ["500"] * 3
+            assert tokens.verify(server.service_token(api="trades"))["limit"] is None
+            server.token("ada", api="trades", attributes={"max": "5"})
+            assert tokens.verify(token)["limit"] == "5"
+
+
 def test_a_failed_start_says_why_and_leaves_nothing(tmp_path, monkeypatch):
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     with pytest.raises(DevServerError, match="KEYSTONE_PROGRAM"):

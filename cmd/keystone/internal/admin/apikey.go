@@ -77,8 +77,8 @@ func apiKeyCreateCommand() *cobra.Command {
 	flags.StringSlice(&r.Scopes, "scope", "scope that the key grants; can be repeated. The key's owner must have this scope. Scopes for Keystone's own API are not allowed")
 	f.Int64Var(&r.ExpiresInDays, "days", iam.APIKeyDays, "days until the key expires, at most 730")
 	cli.SetsField(f, "expires_in_days", "days")
-	flags.String(&r.Application, "application", "with --user: client_id of the application that the key is for. "+
-		"The key gets the audiences and claims of that application's tokens. If the user loses access to the application, the key stops working")
+	flags.String(&r.Application, "application", "with --user: client_id of the API or application that the key is for. "+
+		"The key gets its audiences and claims. An API accepts only the keys that name it. If the user loses access, the key stops working")
 	return cmd
 }
 

@@ -37,7 +37,7 @@ const (
 
 // testToken holds the options of keystone dev token.
 type testToken struct {
-	user, organization               string
+	user, organization, api          string
 	service                          bool
 	audiences, scopes, roles, groups []string
 	attributes                       []string // NAME=VALUE
@@ -62,6 +62,7 @@ admit if it introspects their tokens: keystone client update CLIENT --add-admit 
   keystone dev token --scope read:orders --audience https://billing.example
   keystone dev token --user grace --role manager --group Finance
   keystone dev token --user kim --organization acme --attribute plan=gold
+  keystone dev token --api trades --attribute trade_limit=5000
   keystone dev token --service --scope read:orders`,
 		Args: cobra.NoArgs,
 	}
@@ -71,12 +72,13 @@ admit if it introspects their tokens: keystone client update CLIENT --add-admit 
 	f.StringVar(&t.user, "user", "test-user", "name of the test user, or of a user from the seed file")
 	f.BoolVar(&t.service, "service", false, "get a service token, which belongs to no user")
 	f.StringSliceVar(&t.audiences, "audience", nil, "audience of the token, which is the service that will accept it; can be repeated (default: "+guideAudience+", and Keystone itself)")
+	f.StringVar(&t.api, "api", "", "client_id of the API that will accept the token; gives the token that API's audience")
 	f.StringSliceVar(&t.scopes, "scope", nil, "scope that the token has; can be repeated (default: all scopes of the user or client)")
 	f.StringSliceVar(&t.roles, "role", nil, "role to give the user; can be repeated")
 	f.StringSliceVar(&t.groups, "group", nil, "group to add the user to; can be repeated")
 	f.StringVar(&t.organization, "organization", "", "organization of the user, for the claims org_id and org_name")
 	f.StringArrayVar(&t.attributes, "attribute", nil,
-		"attribute of the user as name=value, which becomes a claim of that name; can be repeated")
+		"attribute of the user as name=value, which becomes a claim of that name unless you pass --api; can be repeated")
 
 	for _, flag := range []string{"user", "role", "group", "organization", "attribute"} {
 		cmd.MarkFlagsMutuallyExclusive("service", flag)
@@ -130,6 +132,16 @@ func (d *Cluster) issueTestToken(ctx context.Context, t testToken) (string, erro
 
 	operator = operator.WithRetries()
 
+	if t.api != "" {
+		named, err := operator.ClientByID(ctx, t.api)
+		if err != nil {
+			return "", fmt.Errorf("can't read the API %s: %w", t.api, err)
+		}
+		if named.Protocol.Value != iam.ProtocolAPI {
+			return "", fmt.Errorf("the client %s is not an API: use --audience instead of --api", t.api)
+		}
+		t.audiences = append(t.audiences, named.Audiences...)
+	}
 	if len(t.audiences) == 0 {
 		t.audiences = []string{guideAudience, d.publicURL()}
 	}

@@ -23,6 +23,10 @@ func (t testToken) attributesByName() map[string]string {
 
 // addTokenClaims gives the client the mapped claims without which no token has its user's groups and attributes.
 func addTokenClaims(ctx context.Context, operator *client.Client, now api.Client, t testToken) error {
+	if t.api != "" { // it has its own claims
+		return nil
+	}
+
 	claims := map[string]api.Claim{"groups": {From: "groups"}}
 	for name := range t.attributesByName() {
 		if iam.IsOrganizationClaim(name) {

@@ -55,6 +55,7 @@ class DevServer:
             env: Settings for the node, and the variables that the seed file refers to.
         """
         self.audience = audience or "https://orders.example"
+        self._apis: dict[str, dict[str, str]] = {}
         self._program = _find(program or os.environ.get("KEYSTONE_PROGRAM") or "keystone")
         inherited = {name: os.environ[name] for name in _INHERITED if name in os.environ}
         self._env = {**inherited, **_CHEAP_HASHES, **(env or {})}
@@ -89,21 +90,23 @@ class DevServer:
         organization: str | None = None,
         attributes: Mapping[str, str] | None = None,
         audience: str | None = None,
+        api: str | None = None,
     ) -> str:
         """Returns a person's access token with exactly these scopes, or else with only read:profile.
 
         A missing user, scope, role, group or organization is created. Each attribute becomes a claim of the same name.
-        The user keeps the roles, groups, organization and attributes.
+        The user keeps the roles, groups, organization and attributes. With `api`, the token is for the API with that
+        client ID, whose own claims decide what it learns of the attributes.
         """
         flags = [f"--user={user}", *_flags("role", roles), *_flags("group", groups)]
         flags += [f"--attribute={name}={value}" for name, value in (attributes or {}).items()]
         if organization:
             flags.append(f"--organization={organization}")
-        return self._token(scopes, audience, *flags)
+        return self._token(scopes, audience, api, *flags)
 
-    def service_token(self, *, scopes: Sequence[str] = (), audience: str | None = None) -> str:
+    def service_token(self, *, scopes: Sequence[str] = (), audience: str | None = None, api: str | None = None) -> str:
         """Like `token`, for a calling service in place of a person."""
-        return self._token(scopes, audience, "--service")
+        return self._token(scopes, audience, api, "--service")
 
     def revoke(self, token: str) -> None:
         """Revokes an active access token, and returns when every introspector refuses it."""
@@ -126,6 +129,13 @@ class DevServer:
         secret = json.loads(self.run("client", "create", client_id, *flags))["client_secret"]
         return {"urls": [self.url], "client_id": client_id, "client_secret": secret, "audience": self.audience}
 
+    def api_options(self, api: str) -> dict[str, Any]:
+        """Like `introspector_options`, for the API with this client ID, which the seed file or `run` has created."""
+        if api not in self._apis:
+            client = json.loads(self.run("client", "rotate-secret", api, "--json"))
+            self._apis[api] = {"client_secret": client["client_secret"], "audience": client["audiences"][0]}
+        return {"urls": [self.url], "client_id": api, **self._apis[api]}
+
     def run(self, *arguments: str, stdin: str = "") -> str:
         """Runs a command, such as run("session", "end", "ada"), and returns its output."""
         command = [self._program, *arguments, f"--data={self.data}"]
@@ -146,10 +156,11 @@ class DevServer:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _token(self, scopes: Sequence[str], audience: str | None, *flags: str) -> str:
+    def _token(self, scopes: Sequence[str], audience: str | None, api: str | None, *flags: str) -> str:
         # Without --scope, a token would get all scopes that earlier tests have asked for.
         wanted = _flags("scope", (scopes.split() if isinstance(scopes, str) else scopes) or "read:profile")
-        return self.run("dev", "token", *_flags("audience", audience or self.audience), *wanted, *flags).strip()
+        target = [f"--api={api}"] if api else _flags("audience", audience or self.audience)
+        return self.run("dev", "token", *target, *wanted, *flags).strip()
 
 
 def _flags(name: str, values: Sequence[str]) -> list[str]:
