@@ -32,6 +32,10 @@ type AccessExplanation struct {
 	Claims map[string]map[string]any `json:"claims"`
 	// One explanation for each header in which a reverse proxy gets only some of the values, because the list is too long.
 	Warnings []string `json:"warnings,omitzero"`
+	// For an API: the client IDs through which the person can get a token for it. The API's own claims are in `claims`, under `api`.
+	Callers []string `json:"callers,omitzero"`
+	// For an API: how many working API keys the person or service has for it.
+	APIKeys int `json:"api_keys,omitzero"`
 }
 
 // AccessPath is one way in which a person has access to an application: through a role or a group.
@@ -61,8 +65,18 @@ type AccessReport struct {
 	// The people who were given access by a site's own administrators. Their accounts may have been created at the site or copied from your
 	// main cluster. Only the last page has this list.
 	SiteUsers []SiteAccessUser `json:"site_users,omitzero"`
+	// For an API: the enabled clients that have its audience. Only the last page has this list.
+	Clients []AccessClient `json:"clients,omitzero"`
 	// The cursor for the next page, or null on the last page. A page can be short or empty even if more pages follow.
 	NextCursor *string `json:"next_cursor"`
+}
+
+// AccessClient is a client that can get tokens for an API.
+type AccessClient struct {
+	ClientID  string `json:"client_id"`
+	IsService bool   `json:"is_service"` // Whether the client can call the API in its own name.
+	ForPeople bool   `json:"for_people"` // Whether the client can call the API for people.
+	APIKeys   int    `json:"api_keys"`   // How many working API keys the client has.
 }
 
 // AccessUser is a person who can use an application.
@@ -71,6 +85,8 @@ type AccessUser struct {
 	Username string `json:"username"`
 	Email    string `json:"email"`
 	FullName string `json:"full_name"`
+	// For an API: how many working API keys the person has for it.
+	APIKeys int `json:"api_keys,omitzero"`
 	// Whether the person has set up a second factor.
 	HasSecondFactor bool `json:"has_second_factor"`
 	// The roles and groups that give the person access to the application. Each entry shows how the person got that role or group.

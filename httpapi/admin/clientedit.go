@@ -83,6 +83,7 @@ func (a *API) changedClient(x *engine.Exchange) func(*resource.Plan[iam.Client],
 		out, err := applied(a, x, a.clientFor(x))(p, err)
 		if err == nil {
 			out.Ended = p.Ended
+			out.Warnings = append(out.Warnings, p.Notes...)
 		}
 		return out, err
 	}

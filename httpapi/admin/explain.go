@@ -67,7 +67,7 @@ func (a *API) explainRoutes() []engine.Route {
 				InPath:  inPathClient,
 				Fails:   []iam.Code{iam.ValidationError},
 				Query: []engine.Parameter{
-					{Name: "user", Text: "The user's id, username or email address.", Schema: isText},
+					{Name: "user", Text: "The user's id, username or email address. For an API, also the client_id of a service.", Schema: isText},
 					{Name: "scope", Text: "The scopes that the client requests. Default: `" + explainedScope + "`.", Schema: isText},
 				},
 			},
@@ -98,6 +98,9 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 	}
 
 	user, err := a.Accounts.Person(ctx, x.Query("user"))
+	if service, known := a.View.Client(x.Query("user")); known && client.IsAPI() && iam.CodeOf(err) == iam.NotFound {
+		return a.explainService(ctx, service, client)
+	}
 	if err != nil {
 		return out, err
 	}
@@ -107,6 +110,10 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 		e.Scope = nil
 		e.Warnings = nil
 		e.Claims, err = a.explainLDAP(e.Subject.User, client)
+	}
+
+	if err == nil && client.IsAPI() && e.Decision == access.Admitted {
+		e.Claims["api"] = a.OAuth.ClaimsOfAPI(client, user.ID.String(), false)
 	}
 
 	if err == nil && client.Linux && e.Decision == access.Admitted {
@@ -130,6 +137,8 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 		Scopes:               e.Scope,
 		Claims:               e.Claims,
 		Warnings:             e.Warnings,
+		Callers:              e.Callers,
+		APIKeys:              e.APIKeys,
 	}, err
 }
 
@@ -158,6 +167,7 @@ func accessUserOf(s oauth.Standing) api.AccessUser {
 		Email:           u.Email,
 		FullName:        listedName(u),
 		HasSecondFactor: s.HasSecondFactor,
+		APIKeys:         s.APIKeys,
 		Paths:           pathsOf(s),
 	}
 }
@@ -179,6 +189,9 @@ func (a *API) accessReport(ctx context.Context, x *engine.Exchange, _ engine.Not
 	if err == nil && next.IsZero() {
 		out.SiteUsers, err = a.accessAtSites(client)
 	}
+	if err == nil && next.IsZero() {
+		out.Clients, err = a.callersOf(ctx, client)
+	}
 	return out, err
 }
 
@@ -192,10 +205,16 @@ func (a *API) exportAccessReport(x *engine.Exchange) error {
 		return err
 	}
 
+	callers, err := a.callersOf(x.Context(), client)
+	if err != nil {
+		return err
+	}
+
 	var after iam.ID
 
 	// Without the byte order mark, Excel does not read UTF-8.
 	rows := [][]string{{"\ufeffid", "username", "email", "name", "second_factor", "through"}}
+	rows = append(rows, serviceReportRows(callers)...)
 	a.sendLines(x, func(_ context.Context, w *bufio.Writer) (more bool, err error) {
 		var found []oauth.Standing
 		if found, after, err = a.OAuth.Admitted(client, after, 4*exportAtOnce); err != nil {

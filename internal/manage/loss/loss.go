@@ -85,7 +85,7 @@ func Compare(before, after *store.Reader, changes []store.Change) *Comparison {
 }
 
 func servesPeople(c *iam.Client) bool {
-	return c.SAML != nil || c.ChecksPasswords() || slices.ContainsFunc(c.GrantTypes(), func(grant string) bool { return grant != iam.GrantClientCredentials })
+	return c.SAML != nil || c.ChecksPasswords() || c.IsAPI() || slices.ContainsFunc(c.GrantTypes(), func(grant string) bool { return grant != iam.GrantClientCredentials })
 }
 
 // ChangesRights tells whether anybody's roles, scopes or groups may differ. If so, sites may select other users too.

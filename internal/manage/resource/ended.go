@@ -49,7 +49,7 @@ func endedAccess(v iam.CommandVersion, old, next iam.Client) (ended []string) {
 	}
 
 	peoplesKeys := "API keys"
-	if next.Protocol != "" {
+	if next.ChecksPasswords() {
 		peoplesKeys = "device passwords"
 	}
 	if next.Linux {

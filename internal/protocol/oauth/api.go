@@ -74,7 +74,7 @@ func (s *Service) explainNotForAPI(c *token.Claims, api *iam.Client) (problem, r
 		return "The token " + notFor, "Get a new token with this audience."
 	}
 
-	command := "keystone client update " + client.ClientID + s.flagsToAddAudience(client, audience)
+	command := "keystone client update " + client.ClientID + s.FlagsToAddAudience(client, audience)
 	if c.APIKey {
 		return "The API key " + notFor, "An administrator can allow its client with: " + command
 	}

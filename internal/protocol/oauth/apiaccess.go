@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/go-json-experiment/json"
+
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -17,7 +19,7 @@ type APICaller struct {
 	ClientID  string
 	IsService bool // it gets tokens for itself
 	ForPeople bool // it gets tokens for people
-	Keys      int  // of the service itself
+	APIKeys   int  // of the service itself
 }
 
 // CallersOfAPI returns the clients that can get tokens for an API, by client ID.
@@ -29,7 +31,7 @@ func (s *Service) CallersOfAPI(ctx context.Context, api *iam.Client) (all []APIC
 				ClientID:  c.ClientID,
 				IsService: slices.Contains(c.GrantTypes(), iam.GrantClientCredentials),
 				ForPeople: getsPeoplesTokens(c),
-				Keys:      s.countWorkingKeys(r, c.ID, c.ClientID),
+				APIKeys:   s.countWorkingKeys(r, c.ID, c.ClientID),
 			})
 		}
 		return nil
@@ -66,4 +68,14 @@ func (s *Service) countWorkingKeys(r *store.Reader, owner iam.ID, clientID strin
 		}
 	}
 	return count
+}
+
+// ClaimsOfAPI returns the API's own claims, as its introspections about a user or service have them.
+func (s *Service) ClaimsOfAPI(api *iam.Client, subject string, isService bool) (claims map[string]any) {
+	if layout, row := s.View.APIClaims(api, subject, isService, s.Now(), true); layout != nil {
+		text := layout.AppendJSON([]byte(`{"active":true`), row)
+		_ = json.Unmarshal(append(text, '}'), &claims) // the layout writes valid JSON
+		delete(claims, "active")
+	}
+	return claims
 }

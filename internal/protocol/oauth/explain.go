@@ -18,6 +18,7 @@ type Standing struct {
 	Paths             []access.Path
 	NeedsSecondFactor bool
 	HasSecondFactor   bool
+	APIKeys           int // that work, if the application is an API
 }
 
 // Explanation is a Standing, together with the claims that the application gets.
@@ -28,6 +29,7 @@ type Explanation struct {
 	Passwords string
 	Scope     []string
 	Claims    map[string]map[string]any // by destination; empty for somebody who is refused
+	Callers   []string                  // the clients through which the user can call an API
 	Warnings  []string                  // about headers that a proxy gets only in part
 }
 
@@ -40,7 +42,13 @@ func (s *Service) standing(r *store.Reader, u iam.User, client *iam.Client) Stan
 		decision = access.ReservedName
 	}
 
+	keys := 0
+	if client.IsAPI() {
+		keys = s.countWorkingKeys(r, u.ID, client.ClientID)
+	}
+
 	return Standing{
+		APIKeys:           keys,
 		Subject:           subject,
 		Paths:             subject.Paths(client),
 		HasSecondFactor:   has,
@@ -69,6 +77,11 @@ func (s *Service) Explain(ctx context.Context, user iam.ID, client *iam.Client, 
 					"To allow all sign-ins, set the user's attribute " + access.AllowedLoginName + " to the username."
 			}
 			e.Claims["radius"] = claims.DescribeRADIUS(&e.Subject, client)
+			return nil
+		}
+
+		if client.IsAPI() {
+			e.Callers = s.callersOfPerson(r, u, client)
 			return nil
 		}
 

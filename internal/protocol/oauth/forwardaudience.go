@@ -37,11 +37,11 @@ func (s *Service) NotMeantFor(c *token.Claims, app *iam.Client) error {
 
 	return iam.Errorf(iam.InvalidToken,
 		lacks+"Get a new token after an administrator has allowed this with: keystone client update %s%s",
-		app.ClientID, client.ClientID, s.flagsToAddAudience(client, app.ClientID)).RecordedAs(iam.CheckWrongAudience)
+		app.ClientID, client.ClientID, s.FlagsToAddAudience(client, app.ClientID)).RecordedAs(iam.CheckWrongAudience)
 }
 
-// flagsToAddAudience also keeps the issuer, which a first audience replaces, and which the client's other calls need.
-func (s *Service) flagsToAddAudience(client *iam.Client, audience string) string {
+// FlagsToAddAudience also keeps the issuer, which a first audience replaces, and which the client's other calls need.
+func (s *Service) FlagsToAddAudience(client *iam.Client, audience string) string {
 	flags := " --add-audience " + audience
 	if len(client.Audiences) == 0 && !client.ThirdParty {
 		flags += " --add-audience " + s.View.Settings().Issuer

@@ -87,6 +87,10 @@ func explanationRows(out io.Writer, e api.AccessExplanation) []table.Row {
 		rows = slices.Insert(rows, 4, table.Row{"what to do", e.Remedy})
 	}
 
+	if _, isAPI := e.Claims["api"]; isAPI {
+		rows = append(rows, table.Row{"through clients", strings.Join(e.Callers, " ")}, table.Row{"API keys", e.APIKeys})
+	}
+
 	for _, destination := range slices.Sorted(maps.Keys(e.Claims)) {
 		rows = append(rows, table.Row{destination, jsonLines(e.Claims[destination])})
 	}
@@ -129,7 +133,7 @@ func reportCommand() *cobra.Command {
 			if err := walkShowing(cmd, client.ListQuery{PerPage: 100}, func(q client.ListQuery) (*string, error) {
 				part, err := c.AccessReport(ctx, clientID, q)
 				all.Users = append(all.Users, part.Users...)
-				all.SiteUsers = part.SiteUsers
+				all.SiteUsers, all.Clients = part.SiteUsers, part.Clients
 				all.Restricted = part.Restricted
 				return part.NextCursor, err
 			}); err != nil {
@@ -139,7 +143,11 @@ func reportCommand() *cobra.Command {
 			slices.SortFunc(all.Users, func(a, b api.AccessUser) int { return strings.Compare(a.Username, b.Username) })
 			rows := make([]table.Row, 0, len(all.Users))
 			for _, u := range all.Users {
-				rows = append(rows, table.Row{u.Username, u.Email, yes(u.HasSecondFactor), cmp.Or(pathLines(u.Paths), "everybody")})
+				rows = append(rows, table.Row{u.Username, u.Email, yes(u.HasSecondFactor), withKeys(cmp.Or(pathLines(u.Paths), "everybody"), u.APIKeys)})
+			}
+
+			for _, caller := range all.Clients {
+				rows = append(rows, table.Row{caller.ClientID, "", "", withKeys(describeCaller(caller), caller.APIKeys)})
 			}
 
 			for _, u := range all.SiteUsers {
@@ -151,6 +159,23 @@ func reportCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV, for spreadsheets")
 	cmd.MarkFlagsMutuallyExclusive("csv", "json")
 	return cmd
+}
+
+func describeCaller(c api.AccessClient) string {
+	switch {
+	case c.IsService && c.ForPeople:
+		return "client, for itself and for people"
+	case c.IsService:
+		return "client, for itself"
+	}
+	return "client, for people"
+}
+
+func withKeys(through string, keys int) string {
+	if keys == 0 {
+		return through
+	}
+	return fmt.Sprintf("%s\nAPI keys: %d", through, keys)
 }
 
 // accessFlags defines the flags for the access rules of a client.

@@ -2,7 +2,6 @@ package services_test
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -226,6 +225,23 @@ func TestEveryCallerOfAnAPI(t *testing.T) {
 	f.wantRefusal("another service's token", f.serviceToken("other"), "wrong_audience", addAudience)
 	f.wantRefusal("another service's key", f.key(client.KeyOwner{Client: "other"}, ""), "wrong_audience", addAudience)
 
+	report, err := f.operator.AccessReport(t.Context(), "trades", client.ListQuery{})
+	if got := fmt.Sprint(report.Clients); err != nil || len(report.Users) != 1 || report.Users[0].APIKeys != 1 ||
+		got != "[{job true false 1} {risk-calls false true 0} {web false true 0}]" {
+		t.Errorf("the report has %+v and %s (%v)", report.Users, got, err)
+	}
+
+	for name, want := range map[string]string{
+		"ada":   "admitted map[api:map[trade_limit:500]] [risk-calls web] 1",
+		"job":   "admitted map[api:map[trade_limit:<nil>]] [] 1",
+		"other": "wrong_audience map[] [] 0",
+	} {
+		e, err := f.operator.ExplainAccess(t.Context(), name, "trades", "")
+		if got := fmt.Sprint(e.Decision, " ", e.Claims, " ", e.Callers, " ", e.APIKeys); err != nil || got != want {
+			t.Errorf("%s is explained with %s (%v)", name, got, err)
+		}
+	}
+
 	if refusal := f.serviceToken("trades"); !strings.Contains(refusal, "checks tokens and gets none") {
 		t.Errorf("the API asks for a token, and gets %s", refusal)
 	}
@@ -309,7 +325,7 @@ func TestLoweredClaimHoldsForTheNextRequest(t *testing.T) {
 	} {
 		var receipt api.Effective
 		f.operator = plain.WithReceipt(&receipt)
-		if step.change(); receipt.Nodes == nil {
+		if step.change(); receipt.Nodes == "" {
 			t.Errorf("%s has not waited for the nodes", step.how)
 		}
 
@@ -342,7 +358,7 @@ func TestInvalidAPIs(t *testing.T) {
 		own + `"claims":{"active":"attributes.maybe"}`: "claims.active",
 	} {
 		_, err := f.create("{" + fields + "}")
-		if refusal, _ := errors.AsType[*client.Error](err); refusal == nil || !strings.Contains(fmt.Sprint(refusal.Fields), field) {
+		if client.CodeOf(err) != string(iam.ValidationError) || !strings.Contains(err.Error(), field) {
 			t.Errorf("%s: %v, want a refusal of %s", fields, err, field)
 		}
 	}
