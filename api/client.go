@@ -85,7 +85,8 @@ type Client struct {
 
 	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
-	// One explanation for each of the client's settings that has no effect.
+	// One explanation for each of the client's settings that has no effect. The response to a change also says if the
+	// client has no secret, and the response to a new secret says which old ones still work.
 	Warnings []string `json:"warnings,omitzero"`
 	// Only in the response to a change: one sentence for each secret or kind of credential that the change has ended.
 	Ended []string `json:"ended,omitzero"`

@@ -133,6 +133,14 @@ type AccessLoss struct {
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`
+	// For each other type of credential, such as `password` or `passkey`, how many end. Disabled accounts count too.
+	Credentials map[string]int `json:"credentials,omitempty"`
+	// For each client, by client_id, what it loses itself, in words: its secret, a scope, or access to an application.
+	Clients map[string][]string `json:"clients,omitempty"`
+	// The losses in sentences. Absent if nobody loses anything.
+	Effects []string `json:"effects,omitzero"`
+	// Only in the preview for one user: a sentence on whether they could sign in afterward, if that changes.
+	Afterward string `json:"afterward,omitzero"`
 	// How many people would have to set up a second factor. This alone does not count toward the total in `people`.
 	SecondFactor int `json:"second_factor,omitzero"`
 	// How many people are signed out of at least one browser or application. This alone does not count toward the total in `people`.

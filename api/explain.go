@@ -15,6 +15,8 @@ type AccessExplanation struct {
 	Reason string `json:"reason"`
 	// A change that would give the person access. Absent if they have access.
 	Remedy string `json:"remedy,omitzero"`
+	// What keeps the person out. It can be present although they have access, for example if they have no password.
+	Obstacle *Obstacle `json:"obstacle,omitzero"`
 	// Whether the application is limited to some roles and groups.
 	Restricted bool `json:"restricted"`
 	// The roles and groups that give the person access to the application. Each entry shows how the person got that role or group.
@@ -36,6 +38,20 @@ type AccessExplanation struct {
 	Callers []string `json:"callers,omitzero"`
 	// For an API: how many working API keys the person or service has for it.
 	APIKeys int `json:"api_keys,omitzero"`
+}
+
+// Obstacle is what keeps a person from signing in.
+type Obstacle struct {
+	// A code for programs, such as `user_disabled` or `no_first_factor`.
+	Decision string `json:"decision"`
+	// Who can end it: an administrator (`stopped`), the system that the account comes from (`paused`), the person
+	// (`must_prove`), or a group or role (`not_allowed`).
+	Kind     string `json:"kind"`
+	Label    string `json:"label"`              // The state in a few words.
+	Cause    string `json:"cause"`              // A sentence that explains the state.
+	NextStep string `json:"next_step,omitzero"` // What would let the person in.
+	// Whether the sign-in page leads the person past the obstacle, so that they can sign in without help.
+	SelfService bool `json:"self_service,omitzero"`
 }
 
 // AccessPath is one way in which a person has access to an application: through a role or a group.

@@ -50,7 +50,7 @@ type AccessPreviewRequest struct {
 	// The action to preview for a user: `end_sessions`, `lock`, `lock_down`, `block`, `set_password` or `remove_factors`. Send either this
 	// field or the field `change`.
 	Action string `json:"action,omitzero"`
-	// The body of the PATCH request to preview. For a user, the body can have the fields is_active, is_superuser, is_outsider, organization,
+	// The body of the PATCH request to preview. For a user, the body can have the fields is_active, false_alarm, is_superuser, is_outsider, organization,
 	// roles, groups, expires_at, add_roles and remove_roles.
 	Change map[string]any `json:"change,omitzero"`
 	// Set to true to skip the preview if the cluster has no sites (remote clusters), no LDAP clients and no RADIUS clients. A skipped

@@ -115,6 +115,8 @@ type User struct {
 	LeftDirectory bool `json:"left_directory,omitzero"`
 	// Why the person has no access, such as `user_disabled`, `user_suspended` or `provider_withdrawn`. Absent if they have access.
 	NoAccess string `json:"no_access,omitzero"`
+	// What keeps the person from signing in now. Absent if nothing does. Only in responses of the administration API.
+	Obstacle *Obstacle `json:"obstacle,omitzero"`
 	// The sources in which the entry of a suspended person is missing or unreadable: `directory`, `provider`, `import` or `center`.
 	// With `restore`, a restore to an earlier time has undone their loss of access.
 	SuspendedBy []string `json:"suspended_by,omitzero"`

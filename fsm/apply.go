@@ -179,6 +179,7 @@ func applyAndFollow(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 		recordMakers(tx, m, cmd, before, changes)
 		users := changedUsers(changes)
 		leaveOrganizations(tx, m, cmd, before, users)
+		noteEndedByMoves(tx, m, before, value)
 		withdrawInheritedProofs(tx, m, cmd, before, changes)
 		for _, user := range users {
 			endOutgrownKeys(tx, m, before, user)

@@ -105,9 +105,6 @@ func EndedSecrets(old, next iam.Client) (current bool, older []iam.Time) {
 	return hasEnded(currentSecret(old)), older
 }
 
-// HasPreviousSecret tells whether a client has a replaced secret, and not just the placeholder for a missing one.
-func HasPreviousSecret(c iam.Client) bool { return previousSecret(c) != nil }
-
 func removePreviousSecret(c *iam.Client) {
 	c.PreviousDigest, c.PreviousHash, c.PreviousUntil, c.PreviousSealed = nil, "", 0, nil
 }

@@ -202,7 +202,7 @@ func DryRun(s *store.Store, now iam.Time, c *ImportBatch) (out ImportOutcome, er
 	tried.Rehearsal = true
 	err = s.DryRun(func(tx *store.Tx) error {
 		before := c.readAccess(&tx.Reader, now)
-		value, err := tried.apply(tx, Meta{
+		value, err := tried.applyWithMoves(tx, Meta{
 			Index:   tx.Meta.Index + 1,
 			At:      max(now, tx.Meta.Time),
 			Version: iam.CommandVersion(max(1, tx.Meta.Needs)),

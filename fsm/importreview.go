@@ -2,7 +2,9 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -30,6 +32,43 @@ func (c *ImportBatch) SignInObstacles(r *store.Reader, now iam.Time) map[iam.ID]
 		}
 	}
 	return all
+}
+
+// applyWithMoves is for a dry run. Of what follows a command, only a move changes who can sign in.
+func (c *ImportBatch) applyWithMoves(tx *store.Tx, m Meta) (value any, err error) {
+	failed := tx.Inspect(func() { value, err = c.apply(tx, m) }, func(before *store.Reader, changes []store.Change) error {
+		leaveOrganizations(tx, m, c, before, changedUsers(changes))
+		noteEndedByMoves(tx, m, before, value)
+		return nil
+	})
+	return value, cmp.Or(err, failed)
+}
+
+// noteEndedByMoves completes an import's note on each moved user with the credentials that they have lost. It changes
+// only words, which the state hash leaves out.
+func noteEndedByMoves(tx *store.Tx, m Meta, before *store.Reader, value any) {
+	out, isImport := value.(ImportOutcome)
+	if !isImport || out.Moved == 0 {
+		return
+	}
+
+	for i, note := range out.Notes {
+		if note.Kind != iam.ImportUser || note.Field != "organization" || note.Outcome == iam.ImportRefused {
+			continue
+		}
+
+		var ended []string
+		left := access.CredentialsOf(access.Moment{State: &tx.Reader, Now: m.At}, note.ID)
+		for _, had := range access.CredentialsOf(access.Moment{State: before, Now: m.At}, note.ID) {
+			if kind, _ := access.KindOfCredential(had.Type); !had.IsAmong(left) {
+				ended = append(ended, kind.Title)
+			}
+		}
+
+		if len(ended) > 0 {
+			out.Notes[i].Reason += ". These credentials end: " + strings.Join(slices.Compact(ended), ", ")
+		}
+	}
 }
 
 // HadHash tells whether the source had this password hash at the user's last import.

@@ -263,12 +263,13 @@ func keepAnAdmin(tx *store.Tx, m Meta, old, u iam.User) error {
 
 // administers tells whether the user can undo what others did: as a superuser, or by the role.
 func administers(tx *store.Tx, u iam.User) bool {
-	if access.OrganizationIsDisabled(&tx.Reader, u.Organization) {
+	u.ExpiresAt = 0 // the callers judge an end themselves
+	if access.StatusOfAccount(u, 0) != access.Admitted || access.OrganizationIsDisabled(&tx.Reader, u.Organization) {
 		return false
 	}
 
 	admin, ok := tx.RoleByName(iam.RoleAdmin)
-	return u.Active && !u.Blocked && !u.LeftDirectory && !u.Suspended() && u.LockedUntil != iam.LockedByAdministrator && (u.Superuser || ok && slices.Contains(access.RoleIDs(&tx.Reader, u), admin.ID))
+	return u.Superuser || (ok && slices.Contains(access.RoleIDs(&tx.Reader, u), admin.ID))
 }
 
 // administersForGood is administers without what can end: memberships with an end time, and at a site whatever the center gives.

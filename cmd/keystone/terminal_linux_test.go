@@ -84,7 +84,7 @@ func TestTerminalGetsSentences(t *testing.T) {
 	person("group remove Finance ada", "Removed ada from Finance. All nodes have confirmed.")
 	person("group remove Finance ada grace", "Nothing was changed, because the group Finance has no direct member named ada or grace. All nodes have confirmed.")
 	person("client update shop --name Store --scope read:orders", "Changed the client shop:\n  name: \"Shop\" → \"Store\"\n  scopes: added read:orders\nAll nodes have confirmed.")
-	person("client update shop --name Store", "Saved the client shop. Its settings are the same as before. All nodes have confirmed.")
+	person("client update shop --name Store", "Nothing was changed: the client shop has the same settings as before. All nodes have confirmed.")
 	person("group update Finance --protected", "Changed the group Finance:\n  protected: false → true\nAll nodes have confirmed.")
 	person("user disable grace", "Disabled grace. All nodes have confirmed.")
 

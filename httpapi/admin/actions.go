@@ -17,12 +17,12 @@ var actionsParameter = engine.Parameter{
 	Schema: isTrue,
 }
 
+func (a *API) moment(r *store.Reader, x *engine.Exchange) access.Moment {
+	return access.Moment{State: r, Now: x.Now, Settings: a.View.Settings}
+}
+
 func (a *API) actor(r *store.Reader, x *engine.Exchange) *access.Actor {
-	return access.NewActor(access.Moment{
-		State:    r,
-		Now:      x.Now,
-		Settings: a.View.Settings,
-	}, x.Caller.Permissions())
+	return access.NewActor(a.moment(r, x), x.Caller.Permissions())
 }
 
 // describeUsers returns users as the caller sees them.
@@ -36,6 +36,7 @@ func (a *API) describeUsers(x *engine.Exchange, users ...iam.User) (out []api.Us
 		for i, u := range users {
 			out[i] = render.UserIn(r, x.Now, u)
 			out[i].ProtectedBecause = actor.Protection().OfUser(u)
+			out[i].Obstacle = describeObstacle(access.ExplainSignIn(a.moment(r, x), u))
 			out[i].Posix = describePosix(r, u.ID)
 			if withActions {
 				out[i].AllowedActions = access.AllowedActions(actor, access.OfUser(u))

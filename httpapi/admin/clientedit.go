@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -84,6 +83,7 @@ func (a *API) changedClient(x *engine.Exchange) func(*resource.Plan[iam.Client],
 		if err == nil {
 			out.Ended = p.Ended
 			out.Warnings = append(out.Warnings, p.Notes...)
+			out.Warnings = append(out.Warnings, resource.DescribeMissingSecret(p.Row)...)
 		}
 		return out, err
 	}
@@ -149,8 +149,13 @@ func (a *API) lockDownClient(ctx context.Context, x *engine.Exchange, _ engine.N
 func (a *API) rotateSecret(ctx context.Context, x *engine.Exchange, r api.RotateSecretRequest) (api.Client, error) {
 	done, err := a.Resources.RotateSecret(ctx, editOf(x), x.Key("id"), r.ClientSecret, r.GraceSeconds)
 	out, err := a.changedClient(x)(done, err)
-	if err == nil && fsm.HasPreviousSecret(done.Row) {
-		out.PreviousSecretUntil = done.Row.PreviousUntil.Std()
+	if err != nil {
+		return out, err
 	}
-	return out, err
+
+	if old := access.OldSecretsOf(&done.Row, x.Now); len(old) > 0 {
+		out.PreviousSecretUntil = old[0].ExpiresAt.Std()
+		out.Warnings = append(out.Warnings, resource.DescribeOldSecrets(old))
+	}
+	return out, nil
 }

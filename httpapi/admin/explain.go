@@ -128,8 +128,9 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 		Allowed:              e.Decision == access.Admitted,
 		Decision:             string(e.Decision),
 		Remedy:               e.Remedy,
+		Obstacle:             describeObstacle(e.Verdict),
 		Paths:                pathsOf(e.Standing),
-		Reason:               strings.TrimSpace(explainDecision(e.Decision, e.Subject.User, client) + " " + e.Passwords),
+		Reason:               strings.TrimSpace(explainDecision(e, client) + " " + e.Passwords),
 		SecondFactorRequired: e.NeedsSecondFactor,
 		HasSecondFactor:      e.HasSecondFactor,
 		Roles:                e.Subject.RoleNames(),
@@ -142,17 +143,29 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 	}, err
 }
 
-// explainDecision is a more detailed Decision.Reason. The texts of that method are part of the stored outcomes of
-// commands.
-func explainDecision(d access.Decision, u iam.User, client *iam.Client) string {
-	if d == access.Admitted && u.Outsider && !access.NeedsNoName(client, true) {
+func explainDecision(e oauth.Explanation, client *iam.Client) string {
+	switch {
+	case e.Decision != access.Admitted:
+		return e.Verdict.Cause
+	case e.Subject.User.Outsider && !access.NeedsNoName(client, true):
 		return "The user is an outsider, and the application names one of their roles or groups."
 	}
-	if d == access.ProviderWithdrawn {
-		return "The identity provider with which the person signs in is disabled, " +
-			"is no longer connected to the account, or no longer admits their organization."
+	return e.Decision.Reason(client)
+}
+
+func describeObstacle(v access.Verdict) *api.Obstacle {
+	if v.Decision == access.Admitted {
+		return nil
 	}
-	return d.Reason(client)
+
+	return &api.Obstacle{
+		Decision:    string(v.Decision),
+		Kind:        string(v.Kind),
+		Label:       v.Label,
+		Cause:       v.Cause,
+		NextStep:    v.NextStep,
+		SelfService: v.SelfService,
+	}
 }
 
 func pathsOf(s oauth.Standing) []api.AccessPath {

@@ -132,13 +132,11 @@ const (
 // Admit decides whether a user may come in. The order of the checks is part of the outcome of commands.
 func Admit(m Moment, e Entry) Decision {
 	rules, u := rulesAt[e.Occasion].forEntry(m, e.Occasion), e.User
-	switch atSite := admitAtSite(m, e); {
+	switch own, atSite := restrictionOf(&u, m.Now), admitAtSite(m, e); {
 	case u.ID.IsZero():
 		return UnknownUser
-	case !u.Active:
-		return UserDisabled
-	case u.ExpiredAt(m.Now):
-		return UserExpired
+	case own == UserDisabled, own == UserExpired:
+		return own
 	case OrganizationIsDisabled(m.State, u.Organization):
 		return OrganizationDisabled
 	case atSite != Admitted:
@@ -151,8 +149,8 @@ func Admit(m Moment, e Entry) Decision {
 		return OwnerWithdrawn
 	case u.LeftDirectory:
 		return LeftDirectory
-	case u.Suspended():
-		return UserSuspended
+	case own != Admitted:
+		return own
 	case e.LapsesAt(m.State) <= m.Now:
 		return OwnerUnconfirmed
 	case rules.lockout && u.LockedAt(m.Now):

@@ -66,3 +66,8 @@ func narrowAudience(settings iam.Settings, allowed, want []string) ([]string, er
 	slices.Sort(granted)
 	return slices.Compact(granted), nil
 }
+
+// AcceptsServices tells whether an application accepts the tokens and keys of other clients that act in their own name.
+func AcceptsServices(app *iam.Client) bool {
+	return app.Active && (app.IsAPI() || (!app.Restricted() && !app.SecondFactor))
+}

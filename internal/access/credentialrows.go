@@ -146,3 +146,28 @@ func listClientSecret(m Moment, owner iam.ID) []Credential {
 	}
 	return []Credential{{stamp: string(c.SecretDigest) + c.SecretHash}}
 }
+
+// isWorkingSecret is false for the placeholder of a missing secret, and if a client authenticates in another way.
+func isWorkingSecret(c *iam.Client, digest []byte, hash string) bool {
+	isSet := (len(digest) > 0 && !bytes.Equal(digest, iam.NoSecret)) || (hash != "" && !iam.Unusable(hash))
+	return isSet && (c.AuthMethod() == iam.AuthBasic || c.Protocol == iam.ProtocolRADIUS)
+}
+
+func hasSecret(c *iam.Client) bool { return isWorkingSecret(c, c.SecretDigest, c.SecretHash) }
+
+// LacksSecret tells whether a client should authenticate with a secret, and has none.
+func LacksSecret(c *iam.Client) bool {
+	return c.AuthMethod() == iam.AuthBasic && c.SAML == nil && !hasSecret(c)
+}
+
+// OldSecretsOf returns the replaced secrets of a client that still work, the one that was replaced last first.
+func OldSecretsOf(c *iam.Client, now iam.Time) (all []Credential) {
+	for _, s := range iam.StillInGrace(c.OldSecrets(), now) {
+		if isWorkingSecret(c, s.Digest, s.Hash) {
+			old := Credential{Type: iam.TypeClientSecret, Owner: c.ID, Name: "replaced", ExpiresAt: s.Until}
+			old.stamp = string(s.Digest) + s.Hash
+			all = append(all, old)
+		}
+	}
+	return all
+}

@@ -275,7 +275,17 @@ func CredentialsOf(m Moment, owner iam.ID) (all []Credential) {
 			all[i].Made = &made
 		}
 	}
+
+	if client, isClient := m.State.Client(owner); isClient {
+		all = slices.DeleteFunc(all, func(c Credential) bool { return c.Type == iam.TypeClientSecret && !hasSecret(&client) })
+		all = append(all, OldSecretsOf(&client, m.Now)...)
+	}
 	return all
+}
+
+// IsAmong tells whether a credential is in a list, with the same secret.
+func (c Credential) IsAmong(all []Credential) bool {
+	return slices.ContainsFunc(all, func(o Credential) bool { return o.Type == c.Type && o.ID == c.ID && o.stamp == c.stamp })
 }
 
 // FindMade returns the credential that an iam.MadeCredential refers to, unless it has ended.

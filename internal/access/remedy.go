@@ -8,36 +8,10 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-var remedies = map[Decision]string{
-	UserDisabled:       "Enable the account.",
-	UserExpired:        "Extend the account, or remove its expiry.",
-	UserLocked:         "Unlock the account, or wait until the lock ends.",
-	OwnerWithdrawn:     "Enable the LDAP directory that checks this user's password. Or have Keystone check the password instead: run keystone user update with --owner local.",
-	LeftDirectory:      "Enable the person in the LDAP directory. Or have Keystone manage the account instead: run keystone user update with --owner local.",
-	UserSuspended:      "Correct the person's entry in the system that it comes from. Then have them sign in with their provider, repeat the import, or send this site a new feed. After a restore, see keystone restore list.",
-	OwnerUnconfirmed:   "Have the person sign in with their identity provider. If they can't reach it, run keystone user enable.",
-	AddressUnconfirmed: "Have the person confirm their email address, or mark it as verified.",
-	SecondFactorUnset:  "Have the person set up a passkey or an authenticator app on their account page.",
-	ClientDisabled:     "Enable the application.",
-	ThirdPartyWebsite:  "If the application is your own, mark it as first-party: run keystone client update with --first-party.",
-	UserBlocked:        "Unblock the person at this site: run keystone site unblock with their username.",
-	FeedExpired:        "Import a new feed (the site's copy of the user accounts), or repair the network link to the main cluster. To postpone the expiry of the current feed instead, run keystone site extend.",
-	ReservedName:       "Rename the user, or set the user's attribute " + AllowedLoginName + " to the username.",
-	ClockBehindFeed:    "This site's clock is behind the main cluster's. Check both clocks, and correct the one that is wrong.",
-
-	OrganizationDisabled: "Enable the organization: run keystone organization enable.",
-}
-
-// atCenter begins the remedy for what a site cannot change.
-const atCenter = "At the main cluster: "
-
 // Remedy tells administrators how to let in a user who was refused. It returns "" for a user who is admitted. It names
 // missing roles and groups even if the refusal had another reason.
 func (d Decision) Remedy(r *store.Reader, u iam.User, client *iam.Client) string {
-	remedy := remedies[d]
-	if (u.Fed && (d == UserDisabled || d == UserExpired)) || (client.Fed && (d == ClientDisabled || d == ThirdPartyWebsite)) {
-		remedy = atCenter + remedy
-	}
+	remedy := d.word(Moment{State: r, Now: r.Now()}, u, client).NextStep
 	if isAssigned(r, u, client) {
 		return remedy
 	}

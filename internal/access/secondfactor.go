@@ -93,3 +93,10 @@ func ReliesOnSecondFactor(r *store.Reader, u iam.User) bool {
 func AsksForSecondFactor(c iam.Client) bool {
 	return c.SecondFactor || c.Passwords == iam.PasswordsWithCode
 }
+
+// IsAskedForCodes tells whether the user has a password or a provider. Other users can't use a code, because Keystone
+// never asks for one after a passkey.
+func IsAskedForCodes(r *store.Reader, user iam.ID) bool {
+	u, _ := r.User(user)
+	return !iam.Unusable(u.PasswordHash) || u.OwningDirectory != "" || u.OwnedByProvider() || len(r.LinksOf(user)) > 0
+}

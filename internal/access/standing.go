@@ -49,6 +49,16 @@ func WhyNoAccess(r *store.Reader, u iam.User, now iam.Time) string {
 
 // StatusOfAccount is the part of Standing.Status that the user's row decides.
 func StatusOfAccount(u iam.User, now iam.Time) Decision {
+	status := restrictionOf(&u, now)
+	if u.LockedUntil == iam.LockedByAdministrator && (status == Admitted || status == UserSuspended) {
+		return UserLocked
+	}
+	return status
+}
+
+// restrictionOf is the one list of the fields that keep a user out at every occasion. Admit, Standing and the rule for
+// the last administrator all read it.
+func restrictionOf(u *iam.User, now iam.Time) Decision {
 	switch {
 	case !u.Active:
 		return UserDisabled
@@ -58,8 +68,6 @@ func StatusOfAccount(u iam.User, now iam.Time) Decision {
 		return UserBlocked
 	case u.LeftDirectory && !u.SuspendedBy(iam.DoubtOfDirectory):
 		return LeftDirectory
-	case u.LockedUntil == iam.LockedByAdministrator:
-		return UserLocked
 	case u.Suspended():
 		return UserSuspended
 	}

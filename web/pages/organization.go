@@ -76,6 +76,8 @@ type ManagedPerson struct {
 	NeedsLink  bool // the person has nothing to sign in with, and no link to choose it
 	Unconfirms bool // using a link that wasn't mailed makes the address unconfirmed
 
+	CannotEnable bool // if the administrator disables the account, only the operator can enable it again
+
 	Done      PersonTask // a moment ago; CreateLink if the link was mailed
 	NotMailed bool
 	Faults    []Fault
@@ -96,7 +98,7 @@ type ConfirmTask struct {
 	MayMail bool
 	Back    string
 
-	Unconfirms bool // see ManagedPerson
+	Unconfirms, CannotEnable bool // see ManagedPerson
 }
 
 // PasswordLink is an invitation or a reset link for one person. It is shown only once.
@@ -139,7 +141,7 @@ type organizationTexts struct {
 	Sessions, SessionsExplain, SessionsDone string
 	Disable, DisableExplain, DisableDone    string
 	Enable, EnableExplain, EnableDone       string
-	StillNoAccess, NeedsLink                string
+	StillNoAccess, NeedsLink, CannotEnable  string
 	Offboard, OffboardExplain, OffboardDone string
 	Appoint, AppointExplain, AppointDone    string
 	Dismiss, DismissExplain, DismissDone    string
@@ -165,6 +167,13 @@ func (task PersonTask) words(t *texts) taskWords {
 		Disable:       {o.Disable, o.DisableExplain, o.DisableDone},
 		Offboard:      {o.Offboard, o.OffboardExplain, o.OffboardDone},
 	}[task]
+}
+
+func (p ConfirmTask) explanation(t *texts) string {
+	if p.Task == Disable && p.CannotEnable {
+		return t.Organization.CannotEnable
+	}
+	return p.Task.words(t).explain
 }
 
 // takesAway tells whether the task's button is marked as dangerous.

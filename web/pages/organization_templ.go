@@ -666,7 +666,7 @@ func (p ConfirmTask) body(t *texts) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = paragraph(p.Task.words(t).explain).Render(ctx, templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = paragraph(p.explanation(t)).Render(ctx, templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -29,7 +29,7 @@ type Recovery struct {
 type waysIn struct {
 	user          iam.User
 	credentials   []access.Credential
-	obstacle      access.Decision
+	verdict       access.Verdict
 	inDirectory   bool
 	hasSites      bool // so that they may have a password there, even without one here
 	isSentToSites bool
@@ -60,7 +60,7 @@ func (s *Service) readWaysIn(ctx context.Context, id iam.ID) (w waysIn, err erro
 		w = waysIn{
 			user:          u,
 			credentials:   access.CredentialsOf(access.Moment{State: r, Now: now}, id),
-			obstacle:      access.SignInObstacle(r, u, now),
+			verdict:       access.ExplainSignIn(access.Moment{State: r, Now: now}, u),
 			inDirectory:   access.OwnerOf(r, u).IsDirectory(),
 			mailResetHeld: s.Login.Mailer.Configured() && u.Email != "" && access.MailResetIsHeld(r, u),
 			hasSites:      r.HasSites(),
@@ -150,9 +150,7 @@ func (s *Service) finishRecovery(ctx context.Context, t Target, before waysIn, d
 	}
 
 	for _, old := range before.credentials {
-		if slices.ContainsFunc(after.credentials, func(c access.Credential) bool {
-			return c.Type == old.Type && c.ID == old.ID && c.ExpiresAt == old.ExpiresAt
-		}) {
+		if old.IsAmong(after.credentials) {
 			done.StillWorking = append(done.StillWorking, old)
 		} else {
 			done.Removed = append(done.Removed, old)
@@ -160,7 +158,7 @@ func (s *Service) finishRecovery(ctx context.Context, t Target, before waysIn, d
 	}
 
 	hasOtherWayIn := after.passwordIsElsewhere() || after.has(iam.TypePasskey)
-	if !after.hasPassword() && !after.user.OwnedByProvider() && (before.hasPassword() || !hasOtherWayIn || after.obstacle == access.NoFirstFactor) {
+	if !after.hasPassword() && !after.user.OwnedByProvider() && (before.hasPassword() || !hasOtherWayIn || after.verdict.Decision == access.NoFirstFactor) {
 		if err := s.addRecoveryLink(ctx, t, &done); err != nil {
 			return done, err
 		}
@@ -198,10 +196,9 @@ func (s *Service) addRecoveryLink(ctx context.Context, t Target, done *Recovery)
 }
 
 func stepsAfterRecovery(before, after waysIn) (steps []string) {
-	if after.obstacle == access.UserLocked {
-		steps = append(steps, "The person can't sign in yet, because the account is locked. Unlock it in the console or with keystone user unlock.")
-	} else if !slices.Contains([]access.Decision{access.Admitted, access.NoFirstFactor, access.SecondFactorUnset}, after.obstacle) {
-		steps = append(steps, "The person can't sign in yet. "+after.obstacle.Reason(nil))
+	isPartOfRecovery := after.verdict.Decision == access.NoFirstFactor || after.verdict.Decision == access.SecondFactorUnset
+	if v := after.verdict; !v.CanSignIn() && !isPartOfRecovery {
+		steps = append(steps, "The person can't sign in yet. "+v.Cause+" "+v.NextStep)
 	}
 
 	if before.has(secondFactorTypes...) && !after.has(secondFactorTypes...) && !after.user.AwaitsFactor {

@@ -41,6 +41,7 @@ func countLoss(ctx context.Context, before *store.Store, fork *resource.Service,
 			total = c.Count(ctx)
 			total.SiteLosses = site.Losses(was, is)
 			total.Unchecked = unchecked
+			total.Effects = loss.Describe(*total, false)
 			return nil
 		})
 	})
@@ -115,7 +116,12 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 			return err
 		}
 
+		afterward, isOfOnePerson := "", r.Kind == kindUser && r.Name != ""
 		counted, err := countLoss(ctx, before, fork, func(c *loss.Comparison) {
+			if isOfOnePerson {
+				afterward = c.Afterward(rehearsal.changed[0])
+			}
+
 			c.Caller, c.ListsUsernames = caller.By.Person, caller.By.Grants(iam.ScopeReadUsers)
 			c.Quick = r.SitesOnly
 			if len(rehearsal.changed) > 0 {
@@ -127,6 +133,7 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 		}
 
 		total, total.Refused = *counted, refused
+		total.Effects, total.Afterward = loss.Describe(total, isOfOnePerson), afterward
 		total.Warnings, err = warnOfProviderChanges(before, fork, caller)
 		return err
 	})

@@ -66,7 +66,6 @@ func TestPreviewOfOneChange(t *testing.T) {
 	s.CreateUser("bob")
 	_, err := s.caller.ChangeMembers(ctx, "Team", api.MembersRequest{Add: []string{"ada"}})
 	must(t, err)
-	type object = map[string]any
 	setting := func(name, value string) api.AccessPreviewRequest {
 		return api.AccessPreviewRequest{Kind: "settings", Change: object{"settings": object{name: value}}}
 	}

@@ -26,6 +26,7 @@ const (
 // userChange has the fields of a user that decide about access.
 type userChange struct {
 	Active       *bool                 `json:"is_active"`
+	FalseAlarm   bool                  `json:"false_alarm"`
 	Superuser    *bool                 `json:"is_superuser"`
 	Outsider     *bool                 `json:"is_outsider"`
 	Organization *string               `json:"organization"`
@@ -99,11 +100,12 @@ func (p *peopleRehearsal) act(ctx context.Context, t accounts.Target, r api.Acce
 func (p *peopleRehearsal) update(ctx context.Context, t accounts.Target, u iam.User, body map[string]any) error {
 	var c userChange
 	if !decodeChange(body, &c) {
-		return iam.Invalid("change", "must be a JSON object with only these fields of a user: is_active, is_superuser, is_outsider, organization, roles, groups, expires_at, add_roles and remove_roles")
+		return iam.Invalid("change", "must be a JSON object with only these fields of a user: is_active, false_alarm, is_superuser, is_outsider, organization, roles, groups, expires_at, add_roles and remove_roles")
 	}
 
 	change := accounts.UserChange{Active: c.Active, Superuser: c.Superuser, Roles: c.Roles, Groups: c.Groups}
 	change.Outsider, change.Organization = c.Outsider, c.Organization
+	change.EndsLockDown, change.FalseAlarm = c.FalseAlarm, c.FalseAlarm
 	if c.ExpiresAt.Sent {
 		change.ExpiresAt = new(iam.ExpiryOf(c.ExpiresAt.Value))
 	}

@@ -138,7 +138,7 @@ func (f *concernFinder) noteClient(id iam.ID) {
 	admitsAlike := keepsEntrances && !differs(id, f.before.Client, f.after.Client, dropSessionTerms)
 
 	switch {
-	case admitsAlike || !servesPeople(&was):
+	case admitsAlike || (!servesPeople(&was) && !is.NamesPeople()):
 		f.addSignedIn(was.ClientID)
 	case was.Restricted():
 		f.addClient(&was, is)

@@ -41,6 +41,7 @@ type Comparison struct {
 
 	concern
 	before, after access.Moment
+	changes       []store.Change
 	limited       bool // see LimitTo
 	sites         []Site
 	everyClient   func() []iam.Client // before the change
@@ -80,12 +81,16 @@ func Compare(before, after *store.Reader, changes []store.Change) *Comparison {
 		concern:     findConcern(before, after, changes),
 		before:      access.Moment{State: before, Now: before.Now()},
 		after:       access.Moment{State: after, Now: before.Now()},
+		changes:     changes,
 		everyClient: sync.OnceValue(func() []iam.Client { return before.Clients(iam.ID{}, math.MaxInt) }),
 	}
 }
 
-func servesPeople(c *iam.Client) bool {
-	return c.SAML != nil || c.ChecksPasswords() || c.IsAPI() || slices.ContainsFunc(c.GrantTypes(), func(grant string) bool { return grant != iam.GrantClientCredentials })
+// servesPeople includes the services that check the tokens of people.
+func servesPeople(c *iam.Client) bool { return signsPeopleIn(c) || c.IsAPI() || c.NamesPeople() }
+
+func signsPeopleIn(c *iam.Client) bool {
+	return c.SAML != nil || c.ChecksPasswords() || slices.ContainsFunc(c.GrantTypes(), func(grant string) bool { return grant != iam.GrantClientCredentials })
 }
 
 // ChangesRights tells whether anybody's roles, scopes or groups may differ. If so, sites may select other users too.
@@ -190,7 +195,8 @@ func admits(m access.Moment, u iam.User, client *iam.Client) bool {
 
 // closesEntrance tells whether a client loses a way of signing in, for all people alike.
 func closesEntrance(was, is *iam.Client) bool {
-	return !servesPeople(is) || (len(was.RedirectURIs) > 0 && len(is.RedirectURIs) == 0) || (was.HasProxyCallback() && !is.HasProxyCallback())
+	return (signsPeopleIn(was) && !signsPeopleIn(is)) ||
+		(len(was.RedirectURIs) > 0 && len(is.RedirectURIs) == 0) || (was.HasProxyCallback() && !is.HasProxyCallback())
 }
 
 // losesPasswords tells whether somebody has a password that an LDAP or RADIUS client accepts before the change, and none afterwards.
@@ -223,7 +229,7 @@ func losesRights(old, next access.Subject) bool {
 	}
 
 	for _, role := range old.Roles {
-		if !slices.ContainsFunc(next.Roles, func(kept access.Role) bool { return kept.Name == role.Name }) {
+		if !slices.ContainsFunc(next.Roles, func(kept access.Role) bool { return kept.ID == role.ID || kept.Name == role.Name }) {
 			return true
 		}
 
@@ -242,6 +248,9 @@ func (c *Comparison) Count(ctx context.Context) *api.AccessLoss {
 	defer cancel()
 
 	total := c.countNow(ctx)
+	c.countServices(total)
+	c.countCredentials(ctx, total)
+
 	was, _ := c.before.State.Settings()
 	is, _ := c.after.State.Settings()
 	end, earlierEnd := is.GracePeriodEnd(c.before.Now), was.GracePeriodEnd(c.before.Now)
@@ -271,6 +280,8 @@ func (c *Comparison) countNow(ctx context.Context) *api.AccessLoss {
 		Providers:    map[string]int{},
 		Sites:        map[string]int{},
 		SiteRights:   map[string]int{},
+		Credentials:  map[string]int{},
+		Clients:      map[string][]string{},
 	}
 
 	for u := range c.users {

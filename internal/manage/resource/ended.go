@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -93,6 +95,28 @@ func endedAccess(v iam.CommandVersion, old, next iam.Client) (ended []string) {
 		ended = append(ended, "all device passwords for it")
 	}
 	return ended
+}
+
+// DescribeMissingSecret returns a sentence if an enabled client has no secret, as after a lock-down.
+func DescribeMissingSecret(c iam.Client) []string {
+	if !c.Active || !access.LacksSecret(&c) {
+		return nil
+	}
+	return []string{"The client " + c.ClientID + " has no secret, so it can't authenticate until you give it a new one."}
+}
+
+// DescribeOldSecrets says how long the replaced secrets of a client work. There is at least one.
+func DescribeOldSecrets(old []access.Credential) string {
+	var ends []string
+	for _, secret := range old {
+		ends = append(ends, secret.ExpiresAt.Std().UTC().Format(time.RFC3339))
+	}
+
+	if len(old) == 1 {
+		return "The old secret works until " + ends[0] + "."
+	}
+	return fmt.Sprintf("%d old secrets still work, until %s. To end them, replace the secret without a grace period.",
+		len(old), strings.Join(ends, " and "))
 }
 
 // endedByWebhookChange is endedByClientChange for a webhook.

@@ -52,19 +52,8 @@ var personTasks = []personTask{
 	{pages.Enable, access.EnableUser, func(_ *store.Reader, _ iam.Organization, u iam.User) bool { return !u.Active }},
 	{pages.Disable, access.DisableUser, func(_ *store.Reader, _ iam.Organization, u iam.User) bool { return u.Active }},
 	{pages.Offboard, access.OffboardUser, func(r *store.Reader, _ iam.Organization, u iam.User) bool {
-		return !isOffboarded(r, u)
+		return !access.IsOffboarded(r, u)
 	}},
-}
-
-// isOffboarded tells whether off-boarding is the last thing that has happened to an account.
-func isOffboarded(r *store.Reader, u iam.User) bool {
-	return !u.Active && r.RuleMarks(u.ID).OffboardedAt >= u.UpdatedAt
-}
-
-// lacksCredentials tells whether an account has no password, no passkey and no provider, as after an off-boarding.
-func lacksCredentials(r *store.Reader, u iam.User) bool {
-	isPasskey := func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey }
-	return iam.Unusable(u.PasswordHash) && len(r.LinksOf(u.ID)) == 0 && !slices.ContainsFunc(r.FactorsOf(u.ID), isPasskey)
 }
 
 func (t personTask) isAllowed(r *store.Reader, actor *access.Actor, o iam.Organization, u iam.User) bool {
@@ -85,9 +74,9 @@ func listedPerson(m access.Moment, o iam.Organization, u iam.User) pages.ListedP
 		URL:           addressOfPerson(u.ID),
 		Administrator: slices.Contains(o.Admins, u.ID),
 		Disabled:      !u.Active,
-		Offboarded:    isOffboarded(m.State, u),
+		Offboarded:    access.IsOffboarded(m.State, u),
 		Invited:       access.IsInvited(m, u),
-		NoAccess:      !access.HasAccess(m.State, u, m.Now) || u.LockedAt(m.Now),
+		NoAccess:      access.AdmitWithStrongestLogin(m, u, nil) != access.Admitted,
 	}
 }
 
@@ -135,13 +124,17 @@ func (s *Site) describePerson(a administrator, u iam.User) (page pages.ManagedPe
 
 		page.ListedPerson = listedPerson(m, a.organization, u)
 		page.Protected = actor.Protection().OfUser(u) != ""
-		page.NeedsLink = !page.Invited && lacksCredentials(r, u)
+		page.NeedsLink = !page.Invited && access.ExplainSignIn(m, u).Decision == access.NoFirstFactor
 		page.Unconfirms = access.AddressIdentifies(u) && access.HasForeignAddress(r, u)
 		for _, name := range access.GroupNames(r, access.WithCurrentMemberships(r, u).Groups) {
 			if _, short, _ := iam.SplitOrganizationGroup(name); short != "" {
 				page.Groups = append(page.Groups, short)
 			}
 		}
+
+		disabled := u
+		disabled.Active, disabled.Hold = false, access.HoldAfterDisabling(u, iam.HoldOrganization)
+		page.CannotEnable = access.MayActFor(actor, access.EnableUser, access.OfUser(disabled)) != nil
 
 		for _, task := range personTasks {
 			switch {
@@ -203,7 +196,8 @@ func (s *Site) confirmTask(q *Request, of pages.ManagedPerson, u iam.User, task 
 		MayMail: task == pages.CreateLink && s.Login.Mailer.Configured() && u.Email != "",
 		Back:    of.URL,
 
-		Unconfirms: task == pages.CreateLink && of.Unconfirms,
+		Unconfirms:   task == pages.CreateLink && of.Unconfirms,
+		CannotEnable: of.CannotEnable,
 	})
 }
 

@@ -24,7 +24,8 @@ type Standing struct {
 // Explanation is a Standing, together with the claims that the application gets.
 type Explanation struct {
 	Standing
-	Remedy string // what would admit somebody who is refused
+	Verdict access.Verdict
+	Remedy  string // what would admit somebody who is refused
 	// Passwords says which passwords an admitted user can use at an LDAP or RADIUS client.
 	Passwords string
 	Scope     []string
@@ -63,6 +64,7 @@ func (s *Service) Explain(ctx context.Context, user iam.ID, client *iam.Client, 
 	err = s.State.ReadLatest(ctx, func(r *store.Reader) (err error) {
 		u, _ := r.User(user)
 		e = Explanation{Standing: s.standing(r, u, client), Claims: map[string]map[string]any{}}
+		e.Verdict = e.Decision.Explain(s.moment(r), u, client)
 		if e.Decision != access.Admitted {
 			e.Remedy = e.Decision.Remedy(r, u, client)
 			return nil

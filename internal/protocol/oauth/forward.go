@@ -38,7 +38,6 @@ func (s *Service) AdmitsKnown(c *token.Claims, app *iam.Client, now iam.Time) bo
 // checkForwardedToken returns the refusals that follow from the token and the application alone.
 func checkForwardedToken(c *token.Claims, app *iam.Client) error {
 	isForOtherClient := c.ClientID != app.ClientID
-	requiresUser := app.Restricted() || app.SecondFactor
 	isKeyForOneClient := c.APIKey && c.Type == token.TypeAccess && c.ClientID != ""
 
 	switch {
@@ -47,7 +46,7 @@ func checkForwardedToken(c *token.Claims, app *iam.Client) error {
 			Because(iam.CauseClientDisabled).RecordedAs("application_disabled")
 	case app.IsAPI(): // its limits apply only to people, and isMeantFor decides about keys
 		return nil
-	case c.Type == token.TypeService && isForOtherClient && requiresUser:
+	case c.Type == token.TypeService && isForOtherClient && !access.AcceptsServices(app):
 		return iam.Errorf(iam.Forbidden,
 			"The application is limited to users who have a certain role, group or second factor. "+
 				"This token or API key does not belong to a user, so it is refused.").RecordedAs(iam.CheckServiceNotAllowed)

@@ -2,7 +2,7 @@
 
 import { createHash, randomBytes } from "node:crypto";
 import { createServer } from "node:net";
-import { card, examine, expect, fold, openConsole, phone, save, wide } from "./browser.js";
+import { card, examine, expect, fold, openConsole, phone, save, warnedOfLoss, wide } from "./browser.js";
 import { password } from "./cluster.js";
 import { asClient } from "./serve.js";
 
@@ -40,6 +40,7 @@ export const clientTasks = ({ cluster, open, read, create }) => ({
 		await page.getByLabel("Subject").fill("system:serviceaccount:shop:packer");
 		await page.getByLabel("Required claims").fill("ref=refs/heads/main");
 		await page.getByLabel("Pasted keys").fill(await (await fetch(`${cluster.url}/.well-known/jwks.json`)).text()); // its own: any keys will do
+		await warnedOfLoss(page, "would lose the secret that it uses now");
 		await save(page);
 		await newSecret.waitFor({ state: "detached" });
 		await page.getByRole("figure", { name: "Get a token" }).getByText("client_assertion@").waitFor();

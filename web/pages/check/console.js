@@ -134,6 +134,7 @@ const tasks = {
 		await openTab(page, "Connect");
 		const keys = await openFold(page, "Key or certificate");
 		await page.getByLabel("Thumbprints of the client's certificates").fill(`sha256 Fingerprint=${"AB:".repeat(31)}FF`);
+		await warnedOfLoss(keys, "would lose the secret that it uses now");
 		await save(keys);
 		await page.getByText("With a TLS certificate", { exact: true }).waitFor();
 		const { token_format, tls_client_auth_thumbprints } = await read("/api/v1/admin/clients/night-report");
@@ -207,10 +208,10 @@ const tasks = {
 		await openTab(first, "Access");
 		await first.getByRole("checkbox", { name: "shop-agent" }).check();
 		await save(first);
-		await warnedOfLoss(second, "1 person would lose a role");
+		await warnedOfLoss(second, "They would lose a role");
 		await second.getByRole("button", { name: "Save" }).click();
 		await second.getByText(/^Roles \(you also edited this field\): .*shop-agent/).waitFor();
-		await warnedOfLoss(second, "Affected: clara"); // with the other role, this is another change
+		await warnedOfLoss(second, "They would lose a role"); // with the other role, this is another change
 		await save(second);
 		const { users } = await read("/api/v1/admin/users?search=clara");
 		expect("both changes", `${users[0].last_name} ${users[0].phone} ${users[0].roles.toSorted()}`, "Nowak-Berg +4930123456 shop-agent,user");

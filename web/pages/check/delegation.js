@@ -154,7 +154,7 @@ const steps = {
 	async "the help desk signs a colleague out, and disables and enables another"() {
 		await logIn(cluster, "colleague1", `${password}-new`);
 		const page = await consoleOf("hana", `/users?open=${ids.colleague3}`);
-		await stopAccess(page, "Away for now", "Disable", (question) => question.getByText("They can no longer sign in").waitFor());
+		await stopAccess(page, "Away for now", "Disable", (question) => question.getByText("They would no longer be able to sign in").waitFor());
 		await confirm(page, "Enable");
 		await page.getByText("colleague3 is enabled, but can't sign in yet").waitFor(); // the account has no password
 		await page.goto(`${cluster.url}/console/users?search=grace`);
@@ -162,7 +162,7 @@ const steps = {
 		await page.getByText("1 selected").waitFor();
 		expect("the bulk actions for Grace", await page.getByRole("button", { name: /Invite|End sessions|Disable|Add|Remove/ }).count(), 0);
 		await page.goto(`${cluster.url}/console/users?open=${ids.colleague1}`);
-		await stopAccess(page, "Stayed signed in somewhere", "End sessions", (question) => question.getByText("They are signed out").waitFor());
+		await stopAccess(page, "Stayed signed in somewhere", "End sessions", (question) => question.getByText("They would be signed out").waitFor());
 		await page.getByText(/sessions? ended/).waitFor();
 		await page.context().close();
 	},

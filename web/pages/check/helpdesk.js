@@ -85,7 +85,7 @@ const tasks = {
 		await card(desk, "Latest sign-ins").getByText("Last refused").filter({ hasText: /password|Locked/ }).waitFor();
 		await look(desk, "summary");
 		await chooseSituation(desk, "Help sign in", "Is locked out");
-		await desk.getByText("can sign in again").waitFor();
+		await desk.getByText("can sign in now").waitFor();
 		await admitted(account);
 	},
 

@@ -51,7 +51,7 @@ export const listTasks = ({ open, read, create }) => ({
 		await page.getByRole("link", { name: "Who needs a second factor" }).click();
 		await page.getByLabel("Value").selectOption("Everybody");
 		await page.getByRole("button", { name: "Save" }).click();
-		await page.getByText(/The deadline for setting up a second factor would be .* would have to set up a second factor before the deadline/).waitFor();
+		await page.getByText(/The deadline for setting up a second factor would be .* would have to set one up/).waitFor();
 		await look(page, "grace period");
 		await page.getByLabel("Starting").selectOption("At once");
 		await page.getByRole("button", { name: "Save" }).click();

@@ -17,8 +17,10 @@ export const organizationTasks = ({ cluster, open, read, create }) => ({
 		const move = async (to) => {
 			await page.goto(`${cluster.url}/console/users?open=${id}&tab=access`);
 			await confirm(page, "Move", async (question) => {
-				await question.getByText("All their sessions end").waitFor();
 				await question.getByLabel("New organization").fill(to);
+				if (!to) {
+					await question.getByText("These credentials would stop working: 1 password").waitFor();
+				}
 			});
 			await page.getByText(`kim now belongs to ${to || "no organization"}`).waitFor();
 		};
@@ -41,7 +43,15 @@ export const organizationTasks = ({ cluster, open, read, create }) => ({
 		await openTab(page, "History");
 		await page.getByText("disabled the organization bolt").waitFor();
 
+		await page.goto(`${cluster.url}/console/users?open=${id}&tab=access`);
+		await page.getByRole("checkbox", { name: "org/bolt" }).uncheck();
+		await page.getByRole("button", { name: "Save" }).click();
+		await page.getByText("Nothing has changed").waitFor();
+		await page.getByText("Keystone kept org/bolt").waitFor();
+		expect("receipts", await page.getByText("Saved.").count(), 0);
+
 		await move("");
+		await page.getByRole("button", { name: "Create a link to choose a password" }).waitFor();
 		await go(page, "People", "Organizations");
 		await page.getByRole("link", { name: "bolt" }).click();
 		await confirm(page, "Delete");

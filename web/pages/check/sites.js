@@ -149,11 +149,11 @@ const steps = {
 		await button(atSite, "Stop access…").click();
 		expect("the ways to stop him", (await atSite.locator(".choices strong").allTextContents()).join(", "), "Lost a device, Stayed signed in somewhere, Must not use this site, Must wait for an administrator");
 		await button(atSite, "Cancel").click();
-		await stopAccess(atSite, "Must wait for an administrator", "Lock", (question) => question.getByText("They can no longer sign in").waitFor());
+		await stopAccess(atSite, "Must wait for an administrator", "Lock", (question) => question.getByText("They would no longer be able to sign in").waitFor());
 		await atSite.getByText("bruno is locked").waitFor();
 		expect("he signs in while he is locked", await signsIn(site, "bruno"), false);
 		await chooseSituation(atSite, "Help sign in", "Is locked out");
-		await atSite.getByText("bruno can sign in again").waitFor();
+		await atSite.getByText("bruno is unlocked, and can sign in now").waitFor();
 		expect("he signs in afterwards", await signsIn(site, "bruno"), true);
 		await stopAccess(atSite, "Must not use this site", "Block", (question) => question.getByLabel("Reason").fill("Left at Rotterdam"));
 		await button(atSite, "Lift block").waitFor();

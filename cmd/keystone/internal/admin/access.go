@@ -83,8 +83,12 @@ func explanationRows(out io.Writer, e api.AccessExplanation) []table.Row {
 		{"roles", strings.Join(e.Roles, " ")},
 		{"groups", strings.Join(e.Groups, "\n")},
 	}
-	if e.Remedy != "" {
-		rows = slices.Insert(rows, 4, table.Row{"what to do", e.Remedy})
+	if o := e.Obstacle; o != nil {
+		o.NextStep = cmp.Or(e.Remedy, o.NextStep)
+		if !e.Allowed {
+			rows = slices.Delete(rows, 3, 4) // the reason is the obstacle's cause
+		}
+		rows = slices.Insert(rows, 3, obstacleRows(o)...)
 	}
 
 	if _, isAPI := e.Claims["api"]; isAPI {

@@ -77,7 +77,7 @@ func describeChanges(cmd *cobra.Command, what string, before, after any) string 
 	case len(lines) == 0 && slices.ContainsFunc(secretFlags, cmd.Flags().Changed): // the API never returns secrets
 		return fmt.Sprintf("Saved %s. Apart from the secret that you gave, its settings are the same as before.", what)
 	case len(lines) == 0:
-		return fmt.Sprintf("Saved %s. Its settings are the same as before.", what)
+		return fmt.Sprintf("Nothing was changed: %s has the same settings as before.", what)
 	}
 	return fmt.Sprintf("Changed %s:\n  %s\n", what, strings.Join(lines, "\n  "))
 }
@@ -89,7 +89,7 @@ var secretFlags = []string{"client-secret-file", "workload-bearer-token-file"}
 var derivedFields = []string{
 	"updated_at", "last_used", "last_login", "total_requests", "sequence", "effective", "allowed_actions", "environment", "full_name",
 	"effective_groups", "effective_roles", "memberships", "user_count", "member_count", "last_contact", "warnings", "attention",
-	"ended",
+	"ended", "obstacle",
 }
 
 // changedFields compares two versions of a resource, and returns a line for each field of the API that differs.

@@ -378,15 +378,7 @@ func clientRotateCommand() *cobra.Command {
 			fmt.Fprintln(cmd.ErrOrStderr(), "The client is disabled, so it can't use the new secret until you enable it.")
 		}
 
-		switch {
-		case made.PreviousSecretUntil.IsZero(): // no old secret survives, for example after a lock-down
-		case !made.IsActive:
-			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret expires within %s.\n", grace)
-		case len(made.Ended) > 0:
-			fmt.Fprintf(cmd.ErrOrStderr(), "The secret that you have just replaced works for another %s.\n", grace)
-		default:
-			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
-		}
+		printEnded(cmd, made.Warnings)
 		return showClient(cmd, made)
 	})
 

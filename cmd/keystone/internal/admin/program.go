@@ -59,10 +59,6 @@ func withDryRun(cmd *cobra.Command) *cobra.Command {
 
 		cli.Announce(cmd, "This is a dry run. Nothing was changed.")
 		printLoss(cmd.OutOrStdout(), &loss)
-
-		if cmd.Parent().Name() == "client" {
-			fmt.Fprintln(cmd.OutOrStdout(), "Only people were counted. The change can also end the client's own service tokens and API keys.")
-		}
 		return nil
 	})
 }

@@ -40,8 +40,5 @@ func siteWords(u api.User) (words []string) {
 	if u.SitePassword {
 		words = append(words, "site password")
 	}
-	if u.NeedsSetupCode {
-		words = append(words, "needs a code to set up a second factor")
-	}
 	return words
 }

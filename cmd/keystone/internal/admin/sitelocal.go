@@ -215,7 +215,7 @@ func siteUnblockCommand() *cobra.Command {
 	cmd := aboutUserAtSite(&cobra.Command{
 		Use:     "unblock USER",
 		Short:   "Unblock a user at this site",
-		Long:    "Removes a user's block at this site, so that the user can sign in again. A user who is disabled at the main cluster still can't sign in.",
+		Long:    "Removes a user's block at this site, and says if something else still keeps the user out.",
 		Example: "  keystone site unblock ada",
 	}, func(ctx context.Context, s siteCall) error {
 		unblock := s.UnblockUser
@@ -232,8 +232,8 @@ func siteUnblockCommand() *cobra.Command {
 		if unknown == nil && !was.Blocked {
 			defer s.say("%s was not blocked here.", printable(was.Username))
 		}
-		if unknown == nil && !was.IsActive {
-			defer s.say("The account is disabled, so the person still can't sign in.")
+		if u, err := s.User(ctx, s.args[0]); err == nil && u.Obstacle != nil && !u.Obstacle.SelfService {
+			defer s.say("The person still can't sign in. %s %s", u.Obstacle.Cause, u.Obstacle.NextStep)
 		}
 		if (unknown != nil || was.Blocked) && cli.Announce(s.cmd, "Unblocked %s at this site.", s.args[0]) {
 			return nil

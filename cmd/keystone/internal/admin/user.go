@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -55,39 +54,16 @@ func oneUser(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// userState returns a user's state for a table: "active" or the reason why the user has no access, followed by notes
-// such as "locked".
+// userState returns a user's state for a table: "active" or the reason why the user has no access, followed by notes.
 func userState(u api.User) string {
 	words := []string{"active"}
-	if u.ExpiresAt != nil && !u.ExpiresAt.After(time.Now()) {
-		words[0] = "expired"
-	}
-	if u.NoAccess == string(access.ProviderWithdrawn) || u.NoAccess == string(access.OwnerWithdrawn) {
-		words[0] = "no enabled provider"
-	}
-	if u.NoAccess == string(access.OrganizationDisabled) {
-		words[0] = "organization disabled"
-	}
-	if u.LeftDirectory {
-		words[0] = "left the directory"
-	}
-	if !u.IsActive {
-		words[0] = "disabled"
-	}
-	if u.Hold == string(iam.HoldLockedDown) {
-		words[0] = "locked down"
-	}
-
-	if len(u.SuspendedBy) > 0 && words[0] == "active" {
-		words[0] = "suspended"
-	} else if len(u.SuspendedBy) > 0 {
-		words = append(words, "suspended")
-	}
-
-	if u.Blocked && words[0] == "active" {
-		words[0] = "blocked"
-	} else if u.Blocked {
-		words = append(words, "blocked")
+	switch {
+	case u.Obstacle != nil && u.NoAccess != "":
+		words[0] = u.Obstacle.Label
+	case u.Obstacle != nil:
+		words = append(words, u.Obstacle.Label)
+	case u.NoAccess != "": // only the administration API explains it
+		words[0] = access.Decision(u.NoAccess).Label()
 	}
 
 	if u.NoAccess == "" && keysHaveLapsed(u.Confirmation) {
@@ -95,12 +71,6 @@ func userState(u api.User) string {
 	}
 	if u.IsOutsider {
 		words = append(words, "outsider")
-	}
-	if u.MustChangePassword {
-		words = append(words, "temporary password")
-	}
-	if u.LockedUntil != nil {
-		words = append(words, "locked")
 	}
 	if !u.IsVerified && u.Email != "" {
 		words = append(words, "unconfirmed")
@@ -112,6 +82,30 @@ func userState(u api.User) string {
 		words = append(words, "superuser")
 	}
 	return strings.Join(append(words, siteWords(u)...), ", ")
+}
+
+var obstacleKinds = map[access.ObstacleKind]string{
+	access.Stopped:    "stopped",
+	access.Paused:     "paused",
+	access.MustProve:  "must prove something",
+	access.NotAllowed: "not allowed here",
+}
+
+// obstacleRows returns the kind, the cause and the next step. o may be nil.
+func obstacleRows(o *api.Obstacle) []table.Row {
+	if o == nil {
+		return nil
+	}
+
+	kind := obstacleKinds[access.ObstacleKind(o.Kind)]
+	return []table.Row{{kind, wrappedText(o.Cause)}, {"what to do", wrappedText(o.NextStep)}}
+}
+
+// warnOfObstacle tells a person at a terminal if a user can't sign in after a change that was meant to let them in.
+func warnOfObstacle(cmd *cobra.Command, u api.User) {
+	if o := u.Obstacle; o != nil && !o.SelfService {
+		cli.Announce(cmd, "%s can't sign in yet. %s %s", printable(u.Username), o.Cause, o.NextStep)
+	}
 }
 
 // showUser prints one user.
@@ -128,6 +122,7 @@ func showUser(cmd *cobra.Command, u api.User) error {
 		{"created", moment(&u.CreatedAt)},
 		{"updated", moment(&u.UpdatedAt)},
 	}
+	rows = slices.Insert(rows, 6, obstacleRows(u.Obstacle)...)
 	if u.Organization != "" {
 		rows = append(rows, table.Row{"organization", u.Organization})
 	}
@@ -245,6 +240,10 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 			return fmt.Errorf("the user was created, but has no invitation link yet. To create the link, run \"keystone user invite %s\".\nThe request for the link failed: %w", cli.ShellWord(u.Username), err)
 		}
 
+		if invited, err := c.User(operator.WithoutPause(ctx), u.ID); err == nil {
+			u = invited
+		}
+
 		u.SetupLinkExpiresAt = &link.ExpiresAt
 		fmt.Fprintf(cmd.ErrOrStderr(), "invitation: %s\nIt is shown only once.\n", link.URL)
 		printResetWarning(cmd, link.Warning)
@@ -275,6 +274,9 @@ func userUpdateCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the user was not changed: %w", err)
 		}
+		if r.Organization != nil || r.Owner != nil { // which can end the password
+			warnOfObstacle(cmd, u)
+		}
 		if r.Email != nil {
 			defer offerRenameToAddress(cmd, u)
 		}
@@ -301,7 +303,7 @@ func userUpdateCommand() *cobra.Command {
 		`or "provider:NAME" for an OpenID or SAML provider. A new owner ends the password. The present one may link the account once more`)
 	flags.StringArray(&r.Groups, "group", "group that the user is a member of; can be repeated; replaces all of the user's current groups. For a single group, use \"keystone group add\" or \"keystone group remove\"")
 	flags.String(&r.Organization, "organization", "organization to move the account to. "+
-		"That ends its sessions, and takes it out of the groups of its former organization")
+		"That ends its sessions. Leaving an organization also ends its groups, the password and the second factors")
 	flags.Bool(&r.IsSuperuser, "superuser", "whether the person is a superuser, who has every scope")
 	flags.Bool(&r.IsOutsider, "outsider", "whether the person can use only the applications that name one of their groups or roles. "+
 		"--outsider=false lifts the mark, and --outsider ends their sessions")
@@ -319,7 +321,7 @@ func offerRenameToAddress(cmd *cobra.Command, u api.User) {
 	}
 }
 
-const falseAlarmUsage = "end a lock-down because nothing was stolen. The old password and second factors work again"
+const falseAlarmUsage = "end a lock-down because nothing was stolen. Any password and second factors that the account still has work again"
 
 func userEnableCommand() *cobra.Command {
 	cmd := userSwitchCommand("enable", "Enable a disabled user", "Enabled", true)
@@ -359,6 +361,9 @@ func userSwitchCommand(use, short, outcome string, active bool) *cobra.Command {
 		u, err := c.UpdateUser(ctx, ref, api.UpdateUserRequest{IsActive: &active, FalseAlarm: falseAlarm})
 		if err != nil {
 			return fmt.Errorf("the user was not changed: %w", err)
+		}
+		if active {
+			warnOfObstacle(cmd, u)
 		}
 		if cli.Summarize(cmd, "%s %s.", outcome, u.Username) {
 			return nil
@@ -409,6 +414,8 @@ func userUnlockCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+
+		warnOfObstacle(cmd, u)
 		if cli.Summarize(cmd, "Unlocked %s.", u.Username) {
 			return nil
 		}

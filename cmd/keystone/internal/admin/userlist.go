@@ -52,17 +52,15 @@ func userListCommand() *cobra.Command {
 	return cmd
 }
 
-const userStates = `"active", "disabled", "locked", "verified", "unverified", "invited", "outsider", "has-access", "no-access", "suspended", "no-password" or "no-second-factor"`
+const userStates = `"active", "disabled", "locked", "verified", "unverified", "invited", "outsider", "no-access", "suspended", "no-password" or "no-second-factor"`
 
 func readState(q *client.UserQuery, state string) error {
 	yes, no := true, false
 	switch state {
 	case "":
-	case "active":
-		q.Active = &yes
 	case "disabled":
 		q.Active = &no
-	case "has-access":
+	case "active", "has-access":
 		q.HasAccess = &yes
 	case "no-access":
 		q.HasAccess = &no
@@ -169,13 +167,8 @@ func readUsers(
 type userTable struct{ rows []table.Row }
 
 func (t *userTable) add(u api.User) error {
-	state := userState(u)
-	if u.IsInvited {
-		state += ", invited"
-	}
-
 	created := u.CreatedAt.Format("2006-01-02 15:04")
-	t.rows = append(t.rows, table.Row{u.Username, u.Email, state, strings.Join(u.Roles, " "), created, u.ID})
+	t.rows = append(t.rows, table.Row{u.Username, u.Email, userState(u), strings.Join(u.Roles, " "), created, u.ID})
 	return nil
 }
 

@@ -14,22 +14,6 @@ import (
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
-// obstacleWords has a description for each reason in importer.Outcome.CannotSignIn.
-var obstacleWords = map[access.Decision]string{
-	importer.NotImported:        "not imported",
-	access.UserDisabled:         "disabled",
-	access.UserExpired:          "expired",
-	access.UserLocked:           "locked",
-	access.UserSuspended:        "suspended",
-	access.UserBlocked:          "blocked",
-	access.NoFirstFactor:        "no usable password",
-	access.SecondFactorUnset:    "a setup code is needed for the second factor",
-	access.AddressUnconfirmed:   "email address not confirmed",
-	access.OrganizationDisabled: "organization disabled",
-	access.OwnerWithdrawn:       "directory missing or disabled",
-	access.ProviderWithdrawn:    "identity provider missing or disabled",
-}
-
 // printOutcome prints the lines with which the results of a dry run, an import and a verification begin.
 func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
 	if o.Users == 0 && partial {
@@ -45,7 +29,7 @@ func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
 
 	reasons := map[string]int{}
 	for reason, n := range o.CannotSignIn {
-		reasons[cmp.Or(obstacleWords[access.Decision(reason)], strings.ReplaceAll(reason, "_", " "))] = n
+		reasons[access.Decision(reason).Label()] += n
 	}
 
 	printNames(out, "Can't sign in: ", largestFirst(reasons))

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/iam"
+	losses "github.com/keystone-auth/keystone/internal/manage/loss"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
@@ -165,7 +166,9 @@ func PrintSiteLoss(w io.Writer, loss api.AccessLoss) bool {
 	fmt.Fprintln(w, "This change removes access at remote sites, which get their users and applications from this cluster:")
 	printPeopleAtSites(w, loss.Sites, "1 person loses", "people lose", "all access to")
 	printPeopleAtSites(w, loss.SiteRights, "1 person loses", "people lose", "a role, a scope or a group at")
-	PrintSiteLosses(w, loss.SiteLosses)
+	for _, lost := range loss.SiteLosses {
+		fmt.Fprintln(w, "    "+losses.DescribeSiteLoss(lost))
+	}
 
 	if loss.Partial {
 		fmt.Fprintln(w, "    Keystone could not check all people, because there are too many. More people may lose access.")
@@ -185,16 +188,5 @@ func printPeopleAtSites(w io.Writer, counts map[string]int, one, many, what stri
 
 	if more := len(names) - maxShownSites; more > 0 {
 		fmt.Fprintf(w, "    Some %s %s %s\n", many, what, plural.Count(more, "other site", "other sites"))
-	}
-}
-
-// PrintSiteLosses prints a line for each loss other than people.
-func PrintSiteLosses(w io.Writer, losses []api.SiteLoss) {
-	for _, l := range losses {
-		at := strings.Join(l.Sites, ", ")
-		if more := l.Count - len(l.Sites); more > 0 {
-			at += fmt.Sprintf(" and %d more", more)
-		}
-		fmt.Fprintf(w, "    %s (%s)\n", l.Text, at)
 	}
 }

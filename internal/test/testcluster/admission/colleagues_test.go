@@ -411,6 +411,13 @@ func checkPersonPage(c *twoCompanies) {
 	task(page, ida, "remove_factors").Shows("Setup code for").Reload().Shows("You have already sent this form")
 	c.lacks(c.wants(200, "kim", "GET /admin/users/ida/factors", ""), "totp")
 
+	question := testcluster.Issuer + "/account/people/person?colleague=" + ida + "&task=disable"
+	page.Open(question).Shows("You can enable the account again")
+	c.wants(201, "root", "POST /admin/roles", `{"name":"of-the-operator"}`)
+	c.wants(200, "root", "PUT /admin/users/ida/roles", `{"roles":["user","of-the-operator"]}`)
+	page.Open(question).Shows("Only the operator of this service can enable")
+	c.wants(200, "root", "PUT /admin/users/ida/roles", `{"roles":["user"]}`)
+
 	task(page, ida, "disable").Shows("The account is disabled.").Reload().Shows("task-enable")
 	page.Open(testcluster.Issuer + "/account/people/person?colleague=" + ida + "&task=disable").Shows("task-enable")
 	task(page, ida, "enable").Shows("The account is enabled.")

@@ -30,12 +30,11 @@ const newSecret = (client: Client, first: boolean): Action => ({
 	question: first ? `${client.name} has no secret at this site yet. Create the first secret?` : `Create a new secret for ${client.name}?`,
 	fields: !first && <Select label="The old secret stops working" name="grace_seconds" options={graces} defaultValue={24 * hour} hint="Allow enough time to enter the new secret in the application." autoFocus />,
 	run: async (entered) => {
-		const grace = entered.number("grace_seconds");
-		const { client_secret: secret = "", ended = [], previous_secret_until: oldUntil } = await must(call.POST("/api/v1/admin/clients/{id}/rotate-secret", { ...pathOf(client), body: { grace_seconds: grace } }));
+		const body = { grace_seconds: entered.number("grace_seconds") };
+		const { client_secret: secret = "", ended = [], warnings = [] } = await must(call.POST("/api/v1/admin/clients/{id}/rotate-secret", { ...pathOf(client), body }));
 		return (
 			<Note tone="good">
-				<p>The new secret is shown only now. {first ? "It works only at this site." : oldUntil ? `${ended.length > 0 ? "The secret that you have just replaced" : "The old secret"} works for another ${duration(grace)}.` : "The old secret no longer works."}</p>
-				{ended.length > 0 && <p>{ended.join(" ")}</p>}
+				<p>The new secret is shown only now. {first && "It works only at this site."} {[...ended, ...warnings].join(" ")}</p>
 				<Secret text={secret} label="Client secret" />
 			</Note>
 		);
@@ -87,8 +86,8 @@ export function ClientActions({ client, close }: { client: Client; close: () => 
 			icon: CirclePlay,
 			question: `Enable ${client.name}?`,
 			run: async () => {
-				await setActive(client, true);
-				return <Note tone="good">{client.protocol === "scim" ? `${client.name} can manage accounts again.` : client.protocol ? `People can use ${client.name} again.` : `${client.name} can obtain tokens again.`}</Note>;
+				const { warnings = [] } = await setActive(client, true);
+				return <Note tone={warnings.length > 0 ? "warn" : "good"}>{client.name} is enabled. {warnings.join(" ")}</Note>;
 			},
 		},
 		client.is_active && allows(client, "administer_client") && {

@@ -6,6 +6,7 @@ import { Card } from "../ui/page";
 import { Suggest } from "../ui/picker";
 import { Facts } from "../ui/sheet";
 import { Badges, Loaded, Note, Warnings } from "../ui/state";
+import { Obstacle } from "../users/standing";
 
 // wayOf says how somebody comes to what an application allows: "Backend → Engineering → role developer".
 export const wayOf = ({ groups, role }: Schemas["AccessPath"]) => [...groups, ...(role ? [`role ${role}`] : [])].join(" → ");
@@ -43,7 +44,8 @@ function Explanation({ user, client }: { user: string; client: string }) {
 							{access.username} {access.allowed ? "can" : "can't"} use {access.client_id}
 							{access.allowed && access.second_factor_required && !access.has_second_factor && " after setting up a second factor"}.
 						</strong>{" "}
-						{access.reason} {access.remedy}
+						{access.allowed && access.reason}
+						<Obstacle of={access.obstacle && { ...access.obstacle, next_step: access.remedy ?? access.obstacle.next_step }} />
 					</Note>
 					<Warnings warnings={access.warnings} />
 					<Facts

@@ -32,7 +32,7 @@ export function Report({ report }: { report: Schemas["ImportFileReport"] }) {
 									<strong>Line {note.line}</strong> {note.name}
 									{note.field && `, ${note.field}`}: {note.reason}
 								</span>
-								<span>{note.outcome === "refused" ? <Badge tone="bad">Refused</Badge> : <Badge>Kept</Badge>}</span>
+								<span>{note.outcome === "refused" ? <Badge tone="bad">Refused</Badge> : <Badge>Accepted</Badge>}</span>
 							</li>
 						))}
 						{report.notes_left_out > 0 && <li>and {count.format(report.notes_left_out)} more</li>}

@@ -101,7 +101,7 @@ const disableAction = (organization: Organization): Action => ({
 const enableAction = (organization: Organization): Action => ({
 	label: "Enable",
 	icon: CirclePlay,
-	question: `Enable ${titleOf(organization)}? Its people can then sign in again, unless their own account is disabled.`,
+	question: `Enable ${titleOf(organization)}?`,
 	run: async () => {
 		await setDisabled(organization, false);
 		return <Note tone="good">{titleOf(organization)} is enabled.</Note>;

@@ -13,12 +13,14 @@ function Question({ action: { question, fields, loss, consequences } }: { action
 	const [chosen, choose] = useState<Planned>();
 	const planned = typeof loss === "function" ? chosen : loss;
 	const onePerson = planned?.kind === "user" && Boolean(planned.name);
-	const follow = ({ currentTarget }: { currentTarget: HTMLElement }) => {
-		const form = currentTarget.closest("form");
+	const follow = ({ currentTarget }: { currentTarget: HTMLElement | null }) => {
+		const form = currentTarget?.closest("form");
 		if (form && typeof loss === "function") {
 			setTimeout(() => choose(loss(new Entered(form)))); // after the field has rendered its new value
 		}
 	};
+	const fieldsBox = useRef<HTMLDivElement>(null);
+	useEffect(() => follow({ currentTarget: fieldsBox.current }), []); // an empty field can be an answer too
 	return (
 		<>
 			<p>
@@ -26,7 +28,7 @@ function Question({ action: { question, fields, loss, consequences } }: { action
 				{planned && !onePerson && !fields && <WhoLoses {...planned} />}
 			</p>
 			{fields && (
-				<div className="fields" onChange={follow}>
+				<div ref={fieldsBox} className="fields" onChange={follow}>
 					{fields}
 				</div>
 			)}

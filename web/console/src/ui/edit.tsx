@@ -2,8 +2,8 @@ import { Fragment, type ReactNode, useEffect, useId, useRef, useState } from "re
 import { patiently, refusal, type Schemas } from "../api/client";
 import { type Change, Conflict } from "./conflict";
 import { Entered, Form } from "./form";
-import { field, isSame, merged } from "./merge";
-import { Receipt } from "./state";
+import { field, isSame, merged, whatStayed } from "./merge";
+import { Note, Receipt } from "./state";
 
 // Versioned is a row with the version by which a change says what it is based on. Without one, the row is read again before it is saved.
 export interface Versioned<T> {
@@ -105,6 +105,7 @@ export function useEdit<T extends object>({ start, latest, read }: Edited<T>) {
 		form: { ref: form, isTouched, touch: () => setTouched(true) },
 		fields: (render: Fields<T>) => <Fragment key={number}>{render({ ...base.row, ...ours }, beforeConflict)}</Fragment>,
 		conflict: theirs && <Conflict changes={theirs} />,
+		base,
 		attempt,
 		restart,
 	};
@@ -122,17 +123,27 @@ interface EditProps<T, R> extends Edited<T> {
 // EditForm sends only what was changed.
 export function EditForm<T extends object, R>({ start, latest, read, save, done, cancel, children }: EditProps<T, R>) {
 	const edit = useEdit({ start, latest, read });
+	const [stayed, setStayed] = useState<ReturnType<typeof whatStayed>>();
 	const send = async (entered: Entered) => {
-		const saved = await edit.attempt(entered, (changed, version) => save(changed, version, entered));
-		if (saved && !cancel) {
-			edit.restart(await patiently(latest));
+		setStayed(undefined);
+		let sent: Partial<T> = {};
+		const saved = await edit.attempt(entered, (changed, version) => save((sent = changed), version, entered));
+		if (!saved || cancel) {
+			return saved;
 		}
-		return saved;
+
+		const now = await patiently(latest);
+		const outcome = whatStayed(edit.base.row, sent, now.row);
+		edit.restart(now);
+		setStayed(outcome);
+		return { ...saved, isUnchanged: outcome.everything };
 	};
 	return (
-		<Form {...edit.form} submit="Save" cancel={cancel} isSaved={Boolean} done={(saved) => saved && done?.(saved.result)} send={send}>
+		<Form {...edit.form} submit="Save" cancel={cancel} isSaved={Boolean} done={(saved) => saved && !("isUnchanged" in saved && saved.isUnchanged) && done?.(saved.result)} send={send}>
 			{edit.fields(children)}
 			{edit.conflict}
+			{stayed?.everything && !edit.form.isTouched && <Note>Nothing has changed.</Note>}
+			{stayed && stayed.entries.length > 0 && !edit.form.isTouched && <Note tone="warn">Keystone kept {stayed.entries.join(", ")}, which can't be removed here.</Note>}
 		</Form>
 	);
 }

@@ -27,6 +27,16 @@ export function difference<T extends object>(row: T, before: object): T {
 	return Object.fromEntries(Object.entries(row).filter(([name, value]) => !isSame(value, field(before, name)))) as T;
 }
 
+// whatStayed compares a change with the row as it was saved. A field that the server doesn't show, such as a password, counts as changed.
+export function whatStayed(before: object, sent: object, now: object) {
+	const list = (row: object, name: string) => [field(row, name)].filter(Array.isArray).flat().filter((entry) => typeof entry === "string");
+	const names = Object.keys(sent);
+	return {
+		everything: names.every((name) => Boolean(field(now, name)) && JSON.stringify(field(now, name)) === JSON.stringify(field(before, name)) && !isFields(field(now, name))),
+		entries: names.flatMap((name) => list(before, name).filter((entry) => !list(sent, name).includes(entry) && list(now, name).includes(entry))),
+	};
+}
+
 // merged has both their changes and ours. Lists and tables merge entry by entry. If both have changed one value, ours counts.
 export function merged(before: unknown, theirs: unknown, ours: unknown): unknown {
 	if (isSame(ours, before)) {

@@ -52,7 +52,7 @@ export function bulkActions(selected: User[]): (Action | false)[] {
 function bulkStates(selected: User[]): (Action | false)[] {
 	const disabled = selected.filter((user) => !user.is_active);
 	return [
-		disabled.length > 0 && forAllowed(selected.filter((user) => !isLockedDown(user)), "enable_user", (users, names) => ({ label: "Enable", icon: UserCheck, question: `Enable ${names}? An account that has expired or was off-boarded needs more before its owner can sign in.${selected.some(isLockedDown) ? " Locked-down accounts are left out. Recover each of them on its own page." : ""}`, run: () => eachRow(users, nameOf, "Enabled", (user) => setActive(user, true)) })),
+		disabled.length > 0 && forAllowed(selected.filter((user) => !isLockedDown(user)), "enable_user", (users, names) => ({ label: "Enable", icon: UserCheck, question: `Enable ${names}? The list then shows who still can't sign in.${selected.some(isLockedDown) ? " Locked-down accounts are left out. Recover each of them on its own page." : ""}`, run: () => eachRow(users, nameOf, "Enabled", (user) => setActive(user, true)) })),
 		disabled.length < selected.length
 			? forAllowed(selected, "disable_user", (users, names) => ({ label: "Disable", icon: UserX, danger: true, question: `Disable ${names}?`, loss: { ...each(users), change: { is_active: false } }, run: () => eachRow(users, nameOf, "Disabled", (user) => setActive(user, false)) }))
 			: forAllowed(selected, "delete_user", (users, names) => ({ label: "Delete", icon: Trash2, danger: true, question: `Delete ${names} for good?`, run: () => eachRow(users, nameOf, "Deleted", deleteUser) })),

@@ -1,12 +1,13 @@
 import { Ban, Ticket, UserCheck } from "lucide-react";
-import { call, must } from "../api/client";
+import { call, must, patiently } from "../api/client";
 import type { Action } from "../ui/action";
 import { Secret } from "../ui/copy";
 import { Check, Field } from "../ui/form";
 import { Note, Receipt } from "../ui/state";
 import { exactly } from "../ui/time";
+import { Standing } from "./standing";
 import { UnconfirmedApplications, UnconfirmedDevices } from "./unconfirmed";
-import { type User, nameOf } from "./user";
+import { type User, nameOf, readUser } from "./user";
 
 // These actions exist only at a site.
 
@@ -15,9 +16,12 @@ export const liftBlock = (id: string, falseAlarm = false) => must(call.DELETE("/
 export const liftAction = (user: User): Action => ({
 	label: "Lift block",
 	icon: UserCheck,
-	question: `Allow ${nameOf(user)} to sign in at this site again? Their password and second factors will work again.`,
+	question: `Lift the block of ${nameOf(user)} at this site?`,
 	fields: Boolean(user.fed) && <Check label="A lock-down at this site was a false alarm" name="false_alarm" hint="Otherwise, an account that was locked down here must first be locked down and recovered at the main cluster." />,
-	run: async (entered) => <Receipt effective={(await liftBlock(user.id, entered.checked("false_alarm"))).effective}>The block is lifted.</Receipt>,
+	run: async (entered) => {
+		await liftBlock(user.id, entered.checked("false_alarm"));
+		return <Standing done="is unblocked" user={(await patiently(() => readUser(user.id))).row} />;
+	},
 });
 
 export const blockAction = (user: User): Action => ({

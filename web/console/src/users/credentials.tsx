@@ -34,8 +34,8 @@ const readRules = (entered: Entered) => ({
 
 const readSiteRules = (entered: Entered) => ({ must_change_password: entered.checked("must_change_password") });
 
-// The server makes no link or code for an account that is disabled, blocked or expired.
-export const canSignIn = (user: User) => user.is_active && !user.blocked && !user.left_directory && !user.suspended_by?.length && !(user.expires_at && Date.parse(user.expires_at) <= Date.now());
+// The server makes no link or code for an account that is stopped or paused. It does for one that is only locked.
+export const canSignIn = ({ obstacle }: User) => !obstacle || obstacle.kind === "must_prove" || obstacle.decision === "user_locked" || obstacle.decision === "provider_withdrawn";
 
 // Credentials are what somebody proves who they are with.
 export function Credentials({ user }: { user: Editable<User> }) {
@@ -123,7 +123,7 @@ function Password({ user }: { user: User }) {
 			<p>
 				{directory ? `The LDAP directory “${directory}” checks the password.` : `${name} has ${user.no_password ? "no" : user.site_password ? "a site" : "a"} password.`}{" "}
 				{user.fed && `${user.site_password ? "That password" : "A password that you set here"} works only at this site. It stops working when the person's password changes at the center (your main cluster). `}
-				{linked ? `A link for choosing a password was created for this person, and is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && (canSignIn(user) ? "You can create a link that lets this person choose a password." : "You can't create a link for choosing a password while the account is disabled, blocked or expired.")}
+				{linked ? `A link for choosing a password was created for this person, and is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && (canSignIn(user) ? "You can create a link that lets this person choose a password." : `You can't create a link for choosing a password now. ${user.obstacle?.cause}`)}
 				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " But the email with the link was not sent, so the person doesn't have the link. Create a new link." : " The email with the link has not been sent yet.")}
 			</p>
 			{!directory && !allows(user, "set_password") && !allows(user, "create_setup_link") && (

@@ -8,10 +8,11 @@ import { Secret } from "../ui/copy";
 import { Check, type Entered, Field, FieldGroup, Form } from "../ui/form";
 import { Lookup, Picker } from "../ui/picker";
 import { Sheet } from "../ui/sheet";
-import { Note, Trouble } from "../ui/state";
+import { Trouble } from "../ui/state";
 import { Expiry, Temporary } from "./credentials";
 import { useGeneratedPassword } from "./generatedpassword";
 import { IssuedLink, issueLink } from "./links";
+import { Standing } from "./standing";
 import { type User, nameOf } from "./user";
 
 interface Made {
@@ -36,12 +37,10 @@ async function create(entered: Entered): Promise<Made> {
 	const user = await must(call.POST("/api/v1/admin/users", { body }));
 	if (password) {
 		const access = (
-			<Note tone="good">
-				<p>
-					<strong>{user.username}</strong> can sign in now. Send this password to them in a safe way. The password is not shown again.
-				</p>
+			<Standing user={user} done="is created">
+				<p>Send this password to them in a safe way. The password is not shown again.</p>
 				<Secret text={password} label="Password" />
-			</Note>
+			</Standing>
 		);
 		return { user, access };
 	}

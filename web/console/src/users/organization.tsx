@@ -8,16 +8,14 @@ import { Actions } from "../ui/actions";
 import { invalid } from "../ui/form";
 import { Card } from "../ui/page";
 import { Lookup } from "../ui/picker";
-import { Receipt } from "../ui/state";
 import { pathOf } from "./actions";
+import { Standing } from "./standing";
 import { type User, nameOf } from "./user";
 
 const moveAction = (user: User): Action => ({
 	label: "Move",
 	icon: ArrowRightLeft,
-	question: `Move ${nameOf(user)} to another organization? All their sessions end. ${
-		user.organization ? `They leave the groups of ${user.organization}, and can no longer sign in with its identity provider.` : "They become an outsider, and can use only the applications that admit one of their roles or groups."
-	}`,
+	question: `Move ${nameOf(user)} to another organization?${user.organization ? "" : " They become an outsider, and can use only the applications that admit one of their roles or groups."}`,
 	fields: <Lookup label="New organization" name="organization" source={organizationSource} required={!user.organization} hint={user.organization && "Leave this empty for none. The person stays an outsider until you remove that mark."} autoFocus />,
 	loss: (entered) => ({ kind: "user", name: user.id, change: { organization: entered.text("organization") } }),
 	run: async (entered) => {
@@ -26,8 +24,8 @@ const moveAction = (user: User): Action => ({
 			throw invalid("organization", `${nameOf(user)} already belongs to ${organization}`);
 		}
 
-		const { effective } = await must(call.PATCH("/api/v1/admin/users/{id}", { ...pathOf(user), body: { organization } }));
-		return <Receipt effective={effective}>{nameOf(user)} now belongs to {organization || "no organization"}, and is signed out.</Receipt>;
+		const moved = await must(call.PATCH("/api/v1/admin/users/{id}", { ...pathOf(user), body: { organization } }));
+		return <Standing user={moved} done={`now belongs to ${organization || "no organization"}`} />;
 	},
 });
 

@@ -17,9 +17,10 @@ import { Credentials } from "./credentials";
 import { Profile } from "./profile";
 import { UserSessions } from "./sessions";
 import { UserActions } from "./situations";
+import { Obstacle } from "./standing";
 import { State } from "./state";
 import { Summary } from "./summary";
-import { type User, isLockedDown, nameOf, readUser } from "./user";
+import { type User, nameOf, readUser } from "./user";
 
 // The fields whose change can take access away.
 const decideAccess = ["roles", "groups", "is_superuser", "is_outsider", "expires_at"];
@@ -53,7 +54,7 @@ export function UserPage({ id, close }: { id: string; close: () => void }) {
 									The help desk can't change the account of {nameOf(user)}, because this person {user.protected_because}. Ask an administrator.
 								</Note>
 							)}
-							{isLockedDown(user) && <Note tone="warn">This account may be stolen, so nobody can sign in. A thief may still have its password and second factors. An administrator replaces them by recovering the account.</Note>}
+							{user.obstacle && <Note tone={user.no_access ? "warn" : "plain"}><Obstacle of={user.obstacle} /></Note>}
 							<UserActions user={user} close={close} />
 							<Tabs
 								tabs={[
@@ -77,7 +78,7 @@ function About({ user }: { user: User }) {
 	return (
 		<>
 			{user.email || user.username} · {user.organization && <><OrganizationLink name={user.organization} /> · </>}
-			<State user={user} /> · {user.last_login ? "signed in " : "has never signed in"}
+			<State user={user} /> · {user.is_outsider && !user.organization && "outsider · "}{user.last_login ? "signed in " : "has never signed in"}
 			{user.last_login && <Time at={user.last_login} />} <Origin of={user} />
 		</>
 	);

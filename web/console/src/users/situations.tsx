@@ -16,7 +16,7 @@ import { canSignIn, setPasswordAction } from "./credentials";
 import { lockAction, offboardAction, oneTimeCodeAction } from "./helpdesk";
 import { linkAction, linkBeforeCodeAction } from "./links";
 import { lostDeviceAction, recoverAction, useCredentials } from "./recovery";
-import { standingAfter } from "./standing";
+import { Standing } from "./standing";
 import { UnconfirmedApplications, UnconfirmedDevices } from "./unconfirmed";
 import { isNewcomer, type User, directoryOf, isLocked, isLockedDown, nameOf } from "./user";
 
@@ -89,20 +89,15 @@ function sessionsEnded(ended: { sessions_terminated: number; browsers_signed_out
 const unlockAction = (user: User): Action => ({
 	label: "Unlock",
 	icon: LockKeyholeOpen,
-	run: async () => {
-		await must(call.POST("/api/v1/admin/users/{id}/unlock", pathOf(user)));
-		return standingAfter("unlocked", user.id);
-	},
+	run: async () => <Standing done="is unlocked" user={await must(call.POST("/api/v1/admin/users/{id}/unlock", pathOf(user)))} />,
 });
 
 const enableAction = (user: User): Action => ({
 	label: "Enable",
 	icon: UserCheck,
-	question: `Enable ${nameOf(user)}? Any password and second factors that the account has will work again.`,
-	run: async () => {
-		await setActive(user, true);
-		return standingAfter("enabled", user.id);
-	},
+	question: `Enable ${nameOf(user)}?`,
+	loss: { kind: "user", name: user.id, change: { is_active: true } },
+	run: async () => <Standing done="is enabled" user={await setActive(user, true)} />,
 });
 
 const confirmAction = (user: User): Action => ({
@@ -125,11 +120,9 @@ const enableUnchangedAction = (user: User): Action => ({
 	...enableAction(user),
 	label: "Enable with the old credentials",
 	danger: true,
-	question: `The password and second factors of ${nameOf(user)} will work again, also for anybody who has stolen them. Go on only if you are sure that nobody has.`,
-	run: async () => {
-		await must(call.PATCH("/api/v1/admin/users/{id}", { ...pathOf(user), body: { is_active: true, false_alarm: true } }));
-		return standingAfter("enabled", user.id);
-	},
+	question: `Enable ${nameOf(user)} without replacing their credentials? Go on only if you are sure that nobody has stolen them.`,
+	loss: { kind: "user", name: user.id, change: { is_active: true, false_alarm: true } },
+	run: async () => <Standing done="is enabled" user={await must(call.PATCH("/api/v1/admin/users/{id}", { ...pathOf(user), body: { is_active: true, false_alarm: true } }))} />,
 });
 
 const endSessionsAction = (user: User): Action => ({
@@ -147,7 +140,7 @@ const endSessionsAction = (user: User): Action => ({
 const disableAction = (user: User): Action => ({
 	label: "Disable",
 	icon: UserX,
-	question: `Disable ${nameOf(user)} until you enable the account again?`,
+	question: `Disable ${nameOf(user)}?`,
 	loss: { kind: "user", name: user.id, change: { is_active: false } },
 	consequences: [keysAreGone],
 	run: async () => <Receipt effective={(await setActive(user, false)).effective}>{nameOf(user)} is disabled.</Receipt>,
@@ -191,6 +184,7 @@ const deleteAction = (user: User, close: () => void): Action => ({
 	icon: Trash2,
 	danger: true,
 	question: `Delete ${nameOf(user)} for good?`,
+	loss: { kind: "user", name: user.id, delete: true },
 	run: async () => {
 		await deleteUser(user);
 		close();

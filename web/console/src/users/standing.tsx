@@ -1,60 +1,30 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { call, must, patiently, type Schemas } from "../api/client";
+import type { Schemas } from "../api/client";
 import { allows } from "../api/may";
-import { OrganizationLink } from "../organizations/organization";
 import { Actions } from "../ui/actions";
-import { Note } from "../ui/state";
-import { exactly } from "../ui/time";
+import { Note, Receipt } from "../ui/state";
 import { linkAction } from "./links";
-import { type User, directoryOf, isLocked, nameOf, readUser } from "./user";
+import { type User, nameOf, obstacleOf } from "./user";
 
-type Credential = Schemas["Credential"];
+const kinds: Record<string, string> = { stopped: "Stopped", paused: "Paused", must_prove: "Must prove something", not_allowed: "Not allowed here" };
 
-export const hasNoWayIn = (user: User, credentials: Credential[]) =>
-	Boolean(user.no_password) && !directoryOf(user) && !credentials.some(({ type }) => ["passkey", "connected_account", "setup_link"].includes(type));
-
-// obstacleOf says what keeps a person out, whatever credentials they have.
-function obstacleOf(user: User): ReactNode {
-	if (user.expires_at && Date.parse(user.expires_at) <= Date.now()) {
-		return (
-			<>
-				The account expired on {exactly(user.expires_at)}. <Link href={`/users?open=${user.id}&tab=credentials`}>Change the expiry date</Link>
-			</>
-		);
-	}
-	if (user.no_access === "organization_disabled" && user.organization) {
-		return (
-			<>
-				The organization <OrganizationLink name={user.organization} /> is disabled.
-			</>
-		);
-	}
-	if (!user.is_active) {
-		return "The account is disabled.";
-	}
-	if (user.blocked) {
-		return "The account is blocked at this site.";
-	}
-	if (user.left_directory) {
-		return "The person is no longer in the directory.";
-	}
-	if (user.suspended_by?.length) {
-		return `The account is suspended by: ${user.suspended_by.join(", ")}.`;
-	}
-	if (isLocked(user)) {
-		return "The account is locked. Unlock it under “Help sign in”.";
-	}
-	return user.no_access && `Keystone refuses the account: ${user.no_access.replaceAll("_", " ")}.`;
+// Obstacle shows the server's explanation of why somebody can't sign in.
+export function Obstacle({ of }: { of?: Schemas["Obstacle"] }) {
+	return (
+		of && (
+			<p>
+				<strong>{kinds[of.kind]}:</strong> {of.cause} {of.next_step}
+			</p>
+		)
+	);
 }
 
-// standingAfter says whether a person can sign in after one obstacle was removed, or else what is still missing.
-export async function standingAfter(done: string, id: string): Promise<ReactNode> {
-	const [{ row: user }, { credentials }] = await patiently(() => Promise.all([readUser(id), must(call.GET("/api/v1/admin/users/{id}/credentials", { params: { path: { id } } }))]));
+// Standing is the receipt for a change of an account. It says whether the person can sign in, or else what is missing.
+export function Standing({ user, done, children }: { user: User & { effective?: Schemas["Effective"] }; done: string; children?: ReactNode }) {
 	const obstacle = obstacleOf(user);
-	const needsLink = hasNoWayIn(user, credentials) && !user.confirmation; // a provider needs no credential of ours
-	if (!obstacle && !needsLink) {
-		return <Note tone="good">{nameOf(user)} can sign in again.</Note>;
+	if (!obstacle) {
+		return <Receipt effective={user.effective}>{nameOf(user)} {done}, and can sign in now.{children}</Receipt>;
 	}
 
 	const hasLostRights = user.roles.length + user.groups.length === 0;
@@ -62,17 +32,19 @@ export async function standingAfter(done: string, id: string): Promise<ReactNode
 		<div className="fields">
 			<Note tone="warn">
 				<p>
-					{nameOf(user)} is {done}, but can't sign in yet.
+					{nameOf(user)} {done}, but can't sign in yet.
 				</p>
-				{obstacle && <p>{obstacle}</p>}
-				{needsLink && <p>The account has no password, passkey or identity provider. The person needs a link to choose a password.</p>}
+				<Obstacle of={obstacle} />
+				{obstacle.decision === "user_expired" && <Link href={`/users?open=${user.id}&tab=credentials`}>Change the expiry date</Link>}
 				{hasLostRights && (
 					<p>
-						The account has no roles or groups. <Link href={`/users?open=${id}&tab=access`}>Give it some</Link>
+						The account has no roles or groups. <Link href={`/users?open=${user.id}&tab=access`}>Give it some</Link>
 					</p>
 				)}
+				{children}
 			</Note>
-			<Actions actions={[!obstacle && allows(user, "create_setup_link") && linkAction(user)]} />
+			{user.effective?.pending_sites && <Receipt effective={user.effective} />}
+			<Actions actions={[obstacle.decision === "no_first_factor" && allows(user, "create_setup_link") && linkAction(user)]} />
 		</div>
 	);
 }

@@ -1,36 +1,15 @@
-import { Badge } from "../ui/state";
-import { isNewcomer, type User, isLocked, isLockedDown } from "./user";
+import { Badge, type Tone } from "../ui/state";
+import { type User, obstacleOf } from "./user";
+
+const tones: Record<string, Tone> = { stopped: "bad", paused: "bad", must_prove: "warn" };
 
 export function State({ user }: { user: User }) {
-	if (user.blocked) {
-		return <Badge tone="bad">Blocked</Badge>;
-	}
-	if (!user.is_active) {
-		return <Badge tone="bad">{isLockedDown(user) ? "Locked down" : "Disabled"}</Badge>;
-	}
-	if (user.suspended_by?.length) {
-		return <Badge tone="bad">Suspended</Badge>;
-	}
-	if (user.no_access === "organization_disabled") {
-		return <Badge tone="bad">Organization disabled</Badge>;
-	}
-	if (user.no_access === "provider_withdrawn" || user.no_access === "owner_withdrawn") {
-		return <Badge tone="bad">No enabled provider</Badge>;
-	}
-	if (user.left_directory) {
-		return <Badge tone="bad">Left the directory</Badge>;
-	}
-	if (user.expires_at && Date.parse(user.expires_at) <= Date.now()) {
-		return <Badge tone="bad">Expired</Badge>;
-	}
-	if (isLocked(user)) {
-		return <Badge tone="warn">Locked</Badge>;
-	}
-	if (user.setup_link_delivery) {
+	const obstacle = obstacleOf(user);
+	if (user.setup_link_delivery && !user.no_access) {
 		return <Badge tone="warn">{user.setup_link_delivery === "failed" ? "Email failed" : "Email queued"}</Badge>;
 	}
-	if (isNewcomer(user)) {
-		return user.setup_link_expires_at ? <Badge tone="accent">Invited</Badge> : "No password";
+	if (!obstacle) {
+		return user.no_access ? <Badge tone="bad">No access</Badge> : "Active";
 	}
-	return user.is_outsider ? <Badge tone="accent">Outsider</Badge> : "Active";
+	return <Badge tone={user.is_invited ? "accent" : tones[obstacle.kind]}>{obstacle.label.replace(/^./, (first) => first.toUpperCase())}</Badge>;
 }

@@ -9,7 +9,6 @@ import { Time, exactly } from "../ui/time";
 import { pathOf } from "./actions";
 import { titleOf } from "./helpdesk";
 import { useCredentials } from "./recovery";
-import { hasNoWayIn } from "./standing";
 import { type User, directoryOf } from "./user";
 
 // Summary answers the first questions of a call to the help desk.
@@ -43,22 +42,19 @@ function WaysIn({ user, credentials }: { user: User; credentials: Schemas["Crede
 	const providers = ofType("connected_account").map(({ name }) => name).filter((name) => name !== directoryOf(user));
 	const codes = ofType("authenticator_app", "email_codes", "sms_codes").map(titleOf).join(", ");
 	return (
-		<>
-			{hasNoWayIn(user, credentials) && <Note tone="warn">This person has no way to sign in. They need a link to choose a password or a passkey.</Note>}
-			<Facts
-				facts={[
-					["Username", user.username],
-					["Password", describePassword(user)],
-					["Lost password", user.password_lost && "Reported, so a reset of second factors gives a setup code."],
-					["Passkeys", names("passkey")],
-					["Providers", providers.join(", ")],
-					["Second factor", codes || (!user.has_second_factor && (user.needs_setup_code ? "None. They need a setup code to add one." : "None"))],
-					["Device passwords", names("device_password")],
-					["SSH keys", names("ssh_key")],
-					["Unused link", user.setup_link_expires_at && `Works until ${exactly(user.setup_link_expires_at)}`],
-				]}
-			/>
-		</>
+		<Facts
+			facts={[
+				["Username", user.username],
+				["Password", describePassword(user)],
+				["Lost password", user.password_lost && "Reported, so a reset of second factors gives a setup code."],
+				["Passkeys", names("passkey")],
+				["Providers", providers.join(", ")],
+				["Second factor", codes || (!user.has_second_factor && (user.needs_setup_code ? "None. They need a setup code to add one." : "None"))],
+				["Device passwords", names("device_password")],
+				["SSH keys", names("ssh_key")],
+				["Unused link", user.setup_link_expires_at && `Works until ${exactly(user.setup_link_expires_at)}`],
+			]}
+		/>
 	);
 }
 

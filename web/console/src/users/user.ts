@@ -6,6 +6,9 @@ export const nameOf = (user: User) => user.display_name || user.full_name || use
 
 export const isLocked = (user: User) => Boolean(user.locked_until && Date.parse(user.locked_until) > Date.now());
 
+// obstacleOf leaves out what the sign-in page solves, such as a temporary password.
+export const obstacleOf = (user: User) => (user.obstacle?.self_service ? undefined : user.obstacle);
+
 export const isLockedDown = (user: User) => user.hold === "locked_down";
 
 // directoryOf names the LDAP directory that checks the password, if one does.
