@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,4 +59,25 @@ func TestImportedMoveEndsThePasswordForSites(t *testing.T) {
 		t.Fatalf("the account is in %v", got)
 	}
 	s.wantEndedAtSites(row.User.ID)
+}
+
+func TestImportSaysThatAMoveEndsThePassword(t *testing.T) {
+	s := importInto(withOrganizations(t))
+	row := theirs(31, "uta", "hash")
+	row.User.Email = "uta@acme.example"
+	s.bring(people(ofCompany(row, "acme", "acme")))
+
+	move := people(ofCompany(row, "bolt", "bolt"))
+	planned, err := DryRun(s.store, s.now, s.command(move))
+	if err != nil || !slices.Contains(planned.Changes, iam.ImportLosesSignIn) {
+		t.Errorf("the dry run counts %v: %v", planned.Changes, err)
+	}
+
+	_, done := s.bring(move)
+	isSaid := func(n ImportNote) bool { return strings.HasSuffix(n.Reason, "These credentials end: Password") }
+	for _, out := range []ImportOutcome{planned, done} {
+		if !slices.ContainsFunc(out.Notes, isSaid) {
+			t.Errorf("the notes are %+v", out.Notes)
+		}
+	}
 }
