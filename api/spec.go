@@ -6,6 +6,8 @@ type ClientSpec struct {
 	ClientID string `json:"client_id,omitzero"` // The client's ID, which cannot be changed.
 	// The client's secret. You can set this field only when you create the client.
 	ClientSecret string `json:"client_secret,omitzero"`
+	// Sets the same defaults as `keystone client create --kind`, such as `web`, `api` or `service`. It is not stored.
+	Kind string `json:"kind,omitzero"`
 	PatchClientRequest
 }
 

@@ -20,8 +20,8 @@ type TokenRefusals struct {
 
 // RecordedCheck is an introspection or a reverse proxy's check that was refused or slow.
 type RecordedCheck struct {
-	Time      time.Time `json:"time"`
-	Node      string    `json:"node"`
+	Time      time.Time `json:"time"`              // When the check was answered.
+	Node      string    `json:"node"`              // The node that answered.
 	RequestID string    `json:"request_id"`        // From the header `X-Request-ID`, or else the ID in Keystone's response.
 	TraceID   string    `json:"trace_id,omitzero"` // From the header `traceparent`.
 	Endpoint  string    `json:"endpoint"`          // The path at Keystone that was called.
@@ -29,7 +29,7 @@ type RecordedCheck struct {
 	ClientID string `json:"client_id,omitzero"`
 	// The ID of the token's user, or the client_id of its service. Absent unless the token is genuine.
 	Subject    string  `json:"subject,omitzero"`
-	DurationMs float64 `json:"duration_ms"`
+	DurationMs float64 `json:"duration_ms"` // How long the node took, in milliseconds.
 	// A code such as `expired`, `revoked` or `wrong_audience`. It is `slow` if the token was accepted. It begins with
 	// `caller_` if the credentials of the service that asked were refused.
 	Reason      string `json:"reason"`
@@ -39,9 +39,9 @@ type RecordedCheck struct {
 
 // RefusalCount is the number of a client's checks that had one reason.
 type RefusalCount struct {
-	ClientID string `json:"client_id,omitzero"`
-	Reason   string `json:"reason"`
-	Count    uint64 `json:"count"`
+	ClientID string `json:"client_id,omitzero"` // Absent for the checks of no known client.
+	Reason   string `json:"reason"`             // As in a check.
+	Count    uint64 `json:"count"`              // The sum of all nodes that have answered.
 }
 
 // RefusalQuery selects recorded checks. An empty field selects all.

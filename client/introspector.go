@@ -77,6 +77,7 @@ type Introspector struct {
 // question is one caller's pending introspection.
 type question struct {
 	token string
+	ids   requestIDs
 	gone  <-chan struct{} // closed when the caller waits no longer
 	done  chan struct{}   // closed when said or err is set
 	said  api.Introspection
@@ -134,6 +135,11 @@ func (i *Introspector) Close() {
 // which Keystone refuses the introspector itself, for example because its secret is wrong. Neither says anything about
 // the token.
 func (i *Introspector) Introspect(ctx context.Context, token string) (api.Introspection, error) {
+	return i.introspect(ctx, token, nil)
+}
+
+// introspect also passes on the IDs in the header of the request that the token came with.
+func (i *Introspector) introspect(ctx context.Context, token string, header http.Header) (api.Introspection, error) {
 	if i.cache != nil {
 		if said, found := i.cache.lookup(token); found {
 			return said, nil
@@ -147,7 +153,7 @@ func (i *Introspector) Introspect(ctx context.Context, token string) (api.Intros
 	ctx, cancel := context.WithTimeout(ctx, i.config.Timeout)
 	defer cancel()
 
-	q := &question{token: token, gone: ctx.Done(), done: make(chan struct{})}
+	q := &question{token: token, ids: readRequestIDs(header), gone: ctx.Done(), done: make(chan struct{})}
 	i.mu.Lock()
 	i.waiting = append(i.waiting, q)
 	if i.senders < maxRequests {
@@ -230,7 +236,7 @@ func (i *Introspector) ask(node *Client, batch []*question) error {
 	ctx, cancel := context.WithTimeout(context.Background(), i.config.Timeout/3)
 	defer cancel()
 
-	answers, err := i.introspectAndCache(ctx, node, tokens)
+	answers, err := i.introspectAndCache(ctx, node.withRequestIDs(batch), tokens)
 	var refusal *Error
 	switch refused := errors.As(err, &refusal); {
 	case refused && refusal.Status == http.StatusTooManyRequests: // all nodes count together

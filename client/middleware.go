@@ -23,10 +23,12 @@ type callerKey struct{}
 // If Keystone cannot be asked, the answer is 503. If it refuses the introspector's own credentials, the answer is 500, and the
 // reason is logged with [slog.Default].
 //
+// It passes the headers X-Request-ID and traceparent on, so that "keystone token explain --request" finds a refusal.
+//
 // A certificate-bound token requires that certificate on the connection. A key-bound (DPoP) token is refused.
 func (i *Introspector) Require(scopes ...string) func(http.Handler) http.Handler {
 	return bearer.Require(scopes, func(w http.ResponseWriter, r *http.Request, token string) ([]string, *http.Request) {
-		said, err := i.Introspect(r.Context(), token)
+		said, err := i.introspect(r.Context(), token, r.Header)
 		var refusal *Error
 		switch {
 		case errors.Is(err, ErrUnavailable):

@@ -140,6 +140,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not answer token requests."
+      - alert: KeystoneSlowTokenChecks
+        # One slow check is no reason to wake anybody, but a stalled node delays every check that arrives meanwhile.
+        expr: increase(keystone_token_checks_slow_total[5m]) >= 10
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} took more than 250 ms for ten or more token checks."
+          description: The node was overloaded, or had to wait for the leader. Run keystone token refusals to see when, and whose checks were slow.
       - alert: KeystoneSlowRevocations
         expr: histogram_quantile(0.99, sum by (le) (rate(keystone_fence_seconds_bucket[5m]))) > 1
         for: 5m

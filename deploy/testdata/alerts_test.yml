@@ -52,3 +52,14 @@ tests:
         eval_time: 25h
         exp_samples:
           - {labels: 'ALERTS{alertname="KeystoneBackupNotScheduled", alertstate="firing", job="staging", severity="warning"}', value: 1}
+
+  - name: a stall delays many token checks, and a single slow check is ignored
+    interval: 1m
+    input_series:
+      - {series: 'keystone_token_checks_slow_total{job="keystone", instance="a"}', values: 0x8 40 40}
+      - {series: 'keystone_token_checks_slow_total{job="keystone", instance="b"}', values: 0x8 1 1}
+    promql_expr_test:
+      - expr: ALERTS{alertname="KeystoneSlowTokenChecks"}
+        eval_time: 10m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="KeystoneSlowTokenChecks", alertstate="firing", instance="a", job="keystone", severity="warning"}', value: 1}

@@ -54,7 +54,9 @@ func (a *API) configurationRoutes() []engine.Route {
 				Success: "The list of changes that were made. In a dry run, the changes are only listed.",
 				Text: "Everything is checked before anything changes, and each change needs the same permissions as its own API call. " +
 					"If the request is refused, `details` identifies each invalid field by its path, such as `clients[2].scopes`. If the " +
-					"call is interrupted, send it again: completed changes are not repeated.",
+					"call is interrupted, send it again: completed changes are not repeated.\n\n" +
+					"A dry run also works with a token that can change nothing, if it has `read:cluster`, `read:scopes`, `read:roles` and `read:clients`. " +
+					"Secrets are then not compared, and the loss of access is counted only with `read:users`.",
 				Fails:  []iam.Code{iam.ValidationError, iam.Forbidden, iam.Conflict, iam.PreconditionFailed, iam.TemporarilyUnavailable},
 				Bodies: []engine.Sample{{Name: "role", Summary: "Dry run that creates a role with a new scope", Value: example}},
 			},

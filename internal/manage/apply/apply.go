@@ -84,7 +84,12 @@ func rehearse(
 	caller.Origin.Receipts = nil
 	err = s.Rehearse(func(fork *resource.Service, before *store.Store) (err error) {
 		trial := &run{service: fork, caller: caller, request: r, rehearsal: true}
-		if planned, err = trial.all(ctx); err != nil {
+		if isComparison(caller, r) {
+			if err := trial.compareOnly(); err != nil {
+				return err
+			}
+		}
+		if planned, err = trial.all(ctx); err != nil || !trial.tellsOfPeople() {
 			return err
 		}
 

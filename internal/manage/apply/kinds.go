@@ -124,6 +124,7 @@ func providers(s *resource.Service) section {
 		key:      key,
 		stays:    []string{"client_secret", "enabled", "button"},
 		limits:   providerLimits,
+		offline:  hasStoredMetadata,
 		spared:   spareProvider,
 		complete: func(spec *api.ProviderRequest, old iam.Provider, _ api.ProviderRequest) {
 			spec.Name = api.To(key(*spec))
@@ -187,6 +188,8 @@ func clients(s *resource.Service) section {
 		key:      func(spec api.ClientSpec) string { return spec.ClientID },
 		stays:    []string{"is_active", "organization"},
 		limits:   clientLimits,
+		offline:  withoutMetadataURL,
+		expand:   expandClient,
 		complete: func(spec *api.ClientSpec, old iam.Client, _ api.ClientSpec) {
 			orDefault(&spec.ClientType, string(iam.Confidential))
 			if spec.SAML.Value == nil { // a SAML client is named after its host

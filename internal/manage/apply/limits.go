@@ -49,7 +49,8 @@ var clientLimits = []limit[iam.Client]{
 	switchLimit("dpop_bound_access_tokens", func(c iam.Client) bool { return c.BoundTokens }),
 	switchLimit("tls_client_certificate_bound_access_tokens", func(c iam.Client) bool { return c.CertBound }),
 	{"first_party", "true", func(old, next iam.Client) bool {
-		return old.ThirdParty && !old.ThirdPartyByDefault() && !next.ThirdParty
+		isNoDefault := !old.ThirdPartyByDefault() || next.ThirdPartyByDefault() // a kind has another default
+		return old.ThirdParty && !next.ThirdParty && isNoDefault
 	}},
 	{"grant_types", "[]", func(old, next iam.Client) bool {
 		return old.Grants != nil && len(iam.Without(next.GrantTypes(), old.GrantTypes())) > 0

@@ -57,8 +57,12 @@ type list[R state.Row, S any] struct {
 	stays []string
 	// limits lists the fields that an entry must have, to lift them.
 	limits []limit[R]
+	// expand spells out the shorthands of an entry. What it adds lifts no limit. It may be nil.
+	expand func(*S) error
 	// complete fills in the defaults that are not the zero value. stored is the spec of old. It may be nil.
 	complete func(spec *S, old R, stored S)
+	// offline prepares an entry for a comparison, which fetches nothing, and tells whether it can be planned. It may be nil.
+	offline func(x *run, old R, stored S, spec *S) bool
 	// shorten removes these defaults from a spec. It may be nil.
 	shorten func(*S)
 	// remark returns a note about an entry, and whether the entry must be skipped. It may be nil.
@@ -162,8 +166,8 @@ func (l list[R, S]) put(ctx context.Context, x *run) error {
 	}
 
 	// The write scope is required even if nothing differs, because planning compares secrets, and reads metadata from
-	// addresses that the caller chose.
-	if err := cmp.Or(needs(x.caller.By, l.read, "Reading them"), needs(x.caller.By, l.write, "Changing them")); err != nil {
+	// addresses that the caller chose. A comparison does neither.
+	if err := cmp.Or(needs(x.readsAs(), l.read, "Reading them"), needs(x.caller.By, l.write, "Changing them")); err != nil {
 		return x.refused(l.name(), "cannot be applied", err)
 	}
 
@@ -255,6 +259,13 @@ func (l list[R, S]) putOne(ctx context.Context, x *run, old stored[R, S], spec S
 		return l.putFed(ctx, x, old, spec)
 	}
 
+	written := membersOf(spec)
+	if l.expand != nil {
+		if err := l.expand(&spec); err != nil {
+			return err
+		}
+	}
+
 	if l.identify != nil {
 		if err := x.service.State.Read(func(r *store.Reader) error { return l.identify(r, &x.request.Configuration, old.row, old.spec, spec) }); err != nil {
 			return err
@@ -271,7 +282,11 @@ func (l list[R, S]) putOne(ctx context.Context, x *run, old stored[R, S], spec S
 		}
 	}
 
-	written := membersOf(spec)
+	if x.reader != nil && l.offline != nil && !l.offline(x, old.row, old.spec, &spec) {
+		l.putUnplanned(x, old, spec)
+		return nil
+	}
+
 	if l.complete != nil {
 		l.complete(&spec, old.row, old.spec)
 	}
@@ -312,7 +327,10 @@ func (l list[R, S]) patch(ctx context.Context, x *run, old stored[R, S], spec S,
 		return err
 	}
 
-	x.result.Notes = append(append(x.result.Notes, p.Ended...), p.Notes...)
+	if x.tellsOfPeople() {
+		x.result.Notes = append(x.result.Notes, p.Ended...)
+	}
+	x.result.Notes = append(x.result.Notes, p.Notes...)
 	if l.warn != nil {
 		if warning := l.warn(old.row, p.Row); warning != "" {
 			x.note("The %s %s %s", l.noun, l.labelOf(spec), warning)

@@ -51,6 +51,10 @@ func askChangedProviders(ctx context.Context, before *store.Store, fork *resourc
 			unchecked[p.Name] = "it describes people only when they sign in"
 			continue
 		}
+		if fork.Blind { // the directory would get the stored password, at an address that the caller has chosen
+			unchecked[p.Name] = "your token is read-only"
+			continue
+		}
 
 		switch problem := login.RehearseDirectory(ctx, fork.State, fork.Federation, p); {
 		case problem == nil:

@@ -23,6 +23,7 @@ type run struct {
 	caller    Caller
 	request   api.ApplyRequest
 	rehearsal bool
+	reader    *iam.Permissions // the caller's own, if this is a comparison; see compare.go
 
 	result   api.Applied
 	problems []iam.FieldError
@@ -53,6 +54,8 @@ func (x *run) all(ctx context.Context) (api.Applied, error) {
 	if len(x.problems) > 0 {
 		return api.Applied{}, x.refusal()
 	}
+
+	x.noteComparison()
 	return x.result, nil
 }
 

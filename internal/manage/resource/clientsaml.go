@@ -112,6 +112,9 @@ func (s *Service) readMetadata(ctx context.Context, r *api.SAML) (app saml.Appli
 		if len(text) > 0 {
 			return app, iam.Invalid(field, "must be left out if you send saml.metadata")
 		}
+		if s.Blind {
+			return app, iam.Invalid(field, notFetched)
+		}
 		if text, err = s.Federation.FetchMetadata(ctx, r.MetadataURL); err != nil { // err would reveal what else is in the network
 			return app, iam.Invalid(field, "must be an address from which Keystone can read the metadata")
 		}

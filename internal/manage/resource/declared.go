@@ -39,6 +39,8 @@ func (s *Service) planDeclaredClient(ctx context.Context, by iam.Permissions, ol
 		return p, err
 	case p.Row.Type == iam.Public:
 		return nil, iam.Invalid("client_secret", "must be left out for a public client")
+	case s.Blind:
+		return p, nil
 	case digest.Equal(old.SecretDigest): // a random secret cannot be guessed by comparing
 		if lost, err := s.lostSharedSecret(ctx, old); err != nil || !lost {
 			return p, err
@@ -109,6 +111,8 @@ func (s *Service) planDeclaredProvider(ctx context.Context, by iam.Permissions, 
 	case old.ID.IsZero():
 	case spec.Kind != string(old.Kind):
 		return nil, iam.Invalid("kind", "cannot be changed, because users' accounts may be linked to this provider. Add a new provider with another name instead")
+	case s.Blind:
+		spec.ClientSecret.Sent = false
 	case spec.ClientSecret.Sent && by.Everything(): // other callers must not test guesses, so their secret is always written
 		same, err := s.Federation.HasSecret(ctx, old, spec.ClientSecret.Value)
 		if err != nil {
@@ -144,6 +148,9 @@ func (s *Service) planDeclaredWebhook(ctx context.Context, by iam.Permissions, o
 	key, err := streams.ParseSecret(spec.Secret)
 	if err != nil {
 		return nil, err
+	}
+	if s.Blind {
+		return p, nil
 	}
 
 	next := p.Row

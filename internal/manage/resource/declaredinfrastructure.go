@@ -35,6 +35,10 @@ func (s *Service) hasMailPassword(ctx context.Context, old iam.MailServer, r api
 	if _, err := planMailServer(old, &api.MailServerRequest{MailServer: r.MailServer}, false); err != nil || r.Username == "" {
 		return false // the stored password is for another server
 	}
+	if s.Blind {
+		return old.Password != ""
+	}
+
 	stored, err := s.Vault.MailPassword(ctx, old) // a password that can't be decrypted is replaced
 	return err == nil && subtle.ConstantTimeCompare([]byte(stored.Reveal()), []byte(r.Password)) == 1
 }

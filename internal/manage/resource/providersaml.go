@@ -84,6 +84,8 @@ func (s *Service) changeSAML(ctx context.Context, p *iam.Provider, r api.Provide
 	return nil
 }
 
+const notFetched = "can't be fetched with a read-only token"
+
 // readProvider reads the metadata of an identity provider from a document or an address.
 func (s *Service) readProvider(ctx context.Context, text string) (saml.Provider, error) {
 	if strings.HasPrefix(text, "<") {
@@ -92,6 +94,10 @@ func (s *Service) readProvider(ctx context.Context, text string) (saml.Provider,
 			return p, aboutField("saml_metadata", err)
 		}
 		return p, nil
+	}
+
+	if s.Blind {
+		return saml.Provider{}, iam.Invalid("saml_metadata", notFetched)
 	}
 
 	p, err := s.Federation.ReadSAMLMetadata(ctx, text)

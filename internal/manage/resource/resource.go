@@ -38,6 +38,10 @@ type Service struct {
 	AwaitRevocation func(context.Context) (*fsm.Receipt, error)
 	// ServiceMetadataURL returns the URL at which a SAML identity provider reads Keystone's metadata.
 	ServiceMetadataURL func(iam.Provider) string
+
+	// Blind is for a rehearsal by somebody who may only read. It takes every secret for the stored one without comparing
+	// them, and connects to no other server.
+	Blind bool
 }
 
 // Edit says who makes a change, and under which conditions.

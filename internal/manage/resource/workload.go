@@ -98,7 +98,8 @@ func (s *Service) mergeWorkload(ctx context.Context, c *iam.Client, spec api.Pat
 	}
 
 	c.WorkloadBearer = old.WorkloadBearer
-	if stored, err := s.Vault.WorkloadBearer(ctx, c); err == nil && subtle.ConstantTimeCompare([]byte(stored.Reveal()), []byte(newBearer)) == 1 {
+	stored, err := s.Vault.WorkloadBearer(ctx, c)
+	if err == nil && (s.Blind || subtle.ConstantTimeCompare([]byte(stored.Reveal()), []byte(newBearer)) == 1) {
 		return "", nil
 	}
 

@@ -17,8 +17,10 @@ const maxAttachment, attachmentLimit = 128 << 10, "64 KiB"
 
 // isAttachment tells whether a field accepts {file: PATH} in place of its value.
 func isAttachment(member string) bool {
-	return member == "logo" || member == "authorities_pem" || member == "ca"
+	return member == "logo" || member == "authorities_pem" || member == "ca" || isMetadata(member)
 }
+
+func isMetadata(member string) bool { return member == "metadata" || member == "saml_metadata" }
 
 // attachment reads a field that accepts {file: PATH}. A logo is an image, and goes into the configuration in Base64.
 func (d *decoder) attachment(n *yaml.Node, member, path string, depth int) any {
@@ -32,6 +34,9 @@ func (d *decoder) attachment(n *yaml.Node, member, path string, depth int) any {
 	if len(n.Content) != 2 || n.Content[0].Value != "file" || n.Content[1].Kind != yaml.ScalarNode {
 		if member == "logo" {
 			return d.fail(n, path, "must be {file: PATH}, or the image as a Base64 string")
+		}
+		if isMetadata(member) {
+			return d.fail(n, path, "must be {file: PATH}, or the metadata as a string")
 		}
 		return d.fail(n, path, "must be {file: PATH}, or the certificates as text in PEM format")
 	}
@@ -47,6 +52,10 @@ func (d *decoder) attachment(n *yaml.Node, member, path string, depth int) any {
 	d.budget -= min(d.budget, len(content))
 	if member == "logo" {
 		return base64.StdEncoding.EncodeToString(content)
+	}
+
+	if isMetadata(member) {
+		return string(textfile.Decode(content))
 	}
 
 	text, err := certfile.AsPEM(content)

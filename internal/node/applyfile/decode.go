@@ -276,6 +276,10 @@ func (d *decoder) object(n *yaml.Node, t reflect.Type, path string, depth int) a
 			d.fail(p.key, at, "has no value. Write true or false") // the cluster would read null as false
 		case slices.Contains(otherLimits, name) && isBlank(p.value):
 			values[name] = nil
+		case durationUnits[name] != 0 && isDuration(p.value):
+			value = d.duration(p.value, durationUnits[name], at)
+		case name == "kind" && isEmptyText(p.value):
+			d.fail(p.key, at, "has no value")
 		case isAttachment(name):
 			value = d.attachment(p.value, name, at, depth+1)
 		case isSecret(name) && bare(member).Kind() != reflect.Bool: // must_change_password is no secret

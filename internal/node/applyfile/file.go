@@ -78,6 +78,8 @@ type Secrets struct {
 	File func(path string) ([]byte, error)
 	// Attachment reads the files of logos and authorities, which are larger.
 	Attachment func(path string) ([]byte, error)
+	// LeaveOut treats all secrets as absent, so that those of the cluster stay.
+	LeaveOut bool
 }
 
 // SecretsIn reads secrets from this process's environment and from files. Relative paths start at folder.

@@ -16,6 +16,9 @@ func init() { confined.Register(helperName, helperFunctions) }
 
 // Read is Parse with limits on memory and time.
 func Read(ctx context.Context, name string, text []byte, secrets Secrets) (*File, error) {
+	if secrets.LeaveOut {
+		return secretlessDialect.read(ctx, name, text, secrets)
+	}
 	return configurationDialect.read(ctx, name, text, secrets)
 }
 
@@ -79,7 +82,7 @@ func helperFunctions(parent *confined.Peer) confined.Functions {
 	}}
 
 	functions := confined.Functions{}
-	for _, kind := range []dialect{configurationDialect, seedDialect} {
+	for _, kind := range []dialect{configurationDialect, secretlessDialect, seedDialect} {
 		functions[string(kind)] = confined.Offer(func(text []byte) (document, error) {
 			doc := decodeDocument(text, secrets, kind)
 			_, _ = doc.file("") // the parent repeats this step, so it must fit into the limits too

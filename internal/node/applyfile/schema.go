@@ -2,6 +2,7 @@ package applyfile
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/openapi"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 	"github.com/keystone-auth/keystone/internal/state/settings"
 )
 
@@ -26,6 +29,10 @@ func Schema() ([]byte, error) {
 		for name, member := range members {
 			if isSecret(name) {
 				members[name] = object{"$ref": "#/$defs/Secret", "description": member.(object)["description"]}
+			}
+
+			if durationUnits[name] != 0 {
+				members[name] = object{"anyOf": []any{member, object{"type": "string"}}, "description": member.(object)["description"]}
 			}
 
 			if isAttachment(name) {
@@ -55,6 +62,11 @@ func Schema() ([]byte, error) {
 			"env": object{"type": "string", "description": "The environment variable that holds the secret."},
 		},
 	}
+
+	grants := append(shorthand.ShortGrants(), iam.GrantTypes...)
+	client := defs["ClientSpec"]["properties"].(object)
+	client["kind"].(object)["enum"] = shorthand.ClientKindNames()
+	client["grant_types"].(object)["items"] = object{"enum": slices.Compact(slices.Sorted(slices.Values(grants)))}
 
 	defs["ClientSpec"]["required"] = []string{"client_id"}
 	root := defs["Configuration"]

@@ -33,6 +33,9 @@ func (d *decoder) secret(n *yaml.Node, path string, depth int) any {
 	if n.Kind != yaml.MappingNode || len(n.Content) != 2 || n.Content[1].Kind != yaml.ScalarNode {
 		return d.fail(n, path, form)
 	}
+	if d.dialect == secretlessDialect {
+		return nil
+	}
 
 	var text string
 	switch source, name := n.Content[0].Value, n.Content[1].Value; source {

@@ -20,6 +20,7 @@ type dialect string
 
 const (
 	configurationDialect dialect = "parse"
+	secretlessDialect    dialect = "parse-without-secrets"
 	seedDialect          dialect = "parse-seed"
 )
 

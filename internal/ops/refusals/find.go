@@ -3,6 +3,7 @@ package refusals
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
 )
@@ -14,6 +15,7 @@ const maxCounts = 1000
 type Report struct {
 	Node   string
 	Checks []api.RecordedCheck
+	Times  []int64 // of the checks, in Unix microseconds, because a time.Time loses its fraction between nodes
 	Counts []api.RefusalCount
 }
 
@@ -26,6 +28,7 @@ func (r *Record) Find(node string, q api.RefusalQuery) Report {
 	report := Report{Node: node, Counts: mostFrequent(counts)}
 	for _, check := range checks[:min(len(checks), limitOf(q))] {
 		report.Checks = append(report.Checks, *check)
+		report.Times = append(report.Times, check.Time.UnixMicro())
 	}
 	return report
 }
@@ -70,9 +73,9 @@ func Merge(q api.RefusalQuery, members []string, reports []Report) api.TokenRefu
 	sums := map[api.RefusalCount]uint64{}
 	for _, report := range reports {
 		all.SilentNodes = slices.DeleteFunc(all.SilentNodes, func(name string) bool { return name == report.Node })
-		for _, check := range report.Checks {
+		for i, check := range report.Checks {
 			check.Node = report.Node
-			check.Time = check.Time.UTC()
+			check.Time = time.UnixMicro(report.Times[i]).UTC()
 			all.Checks = append(all.Checks, check)
 		}
 		for _, count := range report.Counts {

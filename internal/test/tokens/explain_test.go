@@ -54,6 +54,12 @@ func TestExplanationsAgreeWithIntrospection(t *testing.T) {
 			ClientID: reader,
 		}))(t)
 		told := must(k.Nodes[0].Client().WithCredentials(reader, secrets[reader]).Introspect(ctx, token))(t)
+		if !told.Active {
+			latest := must(k.admin.TokenRefusals(ctx, api.RefusalQuery{ClientID: reader}))(t).Checks[0]
+			if latest.Reason != reason {
+				t.Errorf("recorded as %s, want %s", latest.Reason, reason)
+			}
+		}
 		if e.Reason != reason || e.Active != told.Active || e.Active != (e.Answer != nil) || !strings.Contains(e.Explanation+e.Remedy+strings.Join(e.Notes, " "), words) {
 			t.Errorf("got %s: %s %s %v; want %s with %q; introspection says %v", e.Reason, e.Explanation, e.Remedy, e.Notes, reason, words, told.Active)
 		}

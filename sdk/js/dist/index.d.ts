@@ -4,6 +4,7 @@ export { createServiceTokens, type ServiceTokens, type ServiceTokensOptions } fr
 export { RefusedError, UnavailableError } from "./errors.js";
 export { type CachingIntrospector, createIntrospector, type Introspection, type Introspector, type IntrospectorOptions, type TokenClaims } from "./introspect.js";
 export { type Middleware, requireToken, type TokenChecker } from "./middleware.js";
+export type { RequestIds } from "./requestids.js";
 export { type Caller, type Claims, InvalidTokenError, StaleError, type Verifier } from "./verify.js";
 /** What a verifier accepts, and whom it trusts. */
 export interface VerifierOptions extends Omit<Options, "fetch"> {

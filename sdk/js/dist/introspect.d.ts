@@ -1,4 +1,5 @@
 import { type ClientOptions } from "./nodes.js";
+import { type RequestIds } from "./requestids.js";
 import { type Caller, type Claims } from "./verify.js";
 /** Whom an introspector asks, and in whose name. */
 export interface IntrospectorOptions extends ClientOptions {
@@ -24,7 +25,7 @@ export interface Introspector {
     /** Returns what Keystone says. Throws {@link UnavailableError} or {@link RefusedError}, which say nothing about the token. */
     introspect(token: string): Promise<Introspection>;
     /** Like introspect, but throws {@link InvalidTokenError} unless the token is active, is for this service, and is the caller's. */
-    verify(token: string, caller?: Caller): Promise<TokenClaims>;
+    verify(token: string, caller?: Caller & RequestIds): Promise<TokenClaims>;
     /** Closes the connections. Whoever still waits gets an {@link UnavailableError}. */
     close(): void;
 }

@@ -7,6 +7,7 @@ import { isVerdict } from "./errors.js";
 import { Lease } from "./lease.js";
 import { Nodes, pauseAfterAllFailed, resultOf, timedOut, tokenForm } from "./nodes.js";
 import { Connections } from "./request.js";
+import { headersOfIds } from "./requestids.js";
 import { InvalidTokenError } from "./verify.js";
 /** Returns an introspector that sends the tokens of concurrent callers in one request, and turns to the next node when one fails. */
 export function createIntrospector(options) {
@@ -43,7 +44,7 @@ class BatchingIntrospector {
         return this.#cache?.hits ?? 0;
     }
     async verify(token, caller) {
-        const said = this.#cache?.get(token) ?? (await this.#enqueue(token));
+        const said = this.#cache?.get(token) ?? (await this.#enqueue(token, caller));
         if (!said.active)
             throw new InvalidTokenError("the access token is not valid");
         const isForUs = Array.isArray(said.aud) ? said.aud.includes(this.#audience) : said.aud === this.#audience;
@@ -61,13 +62,14 @@ class BatchingIntrospector {
         return this.#cache?.get(token) ?? this.#enqueue(token);
     }
     // A token never joins a request that was sent earlier, whose answer could predate a revocation.
-    async #enqueue(token) {
+    async #enqueue(token, ids) {
         if (typeof token !== "string" || !tokenForm.test(token))
             return { active: false }; // it must not spoil the batch of others
         return new Promise((resolve, reject) => {
             const timer = setTimeout(() => question.settle(timedOut(this.#failure)), this.#nodes.timeout);
             const question = {
                 token,
+                ids,
                 settled: false,
                 settle(outcome) {
                     question.settled = true;
@@ -133,7 +135,9 @@ class BatchingIntrospector {
         this.#nodes.checkOpen();
         this.#lease?.start();
         const [tokens, stream, asked] = [batch.map(({ token }) => token), this.#cache?.stream, now()];
-        const headers = stream ? { "Keystone-Cache-Stream": stream } : undefined;
+        const headers = headersOfIds(batch.map(({ ids }) => ids));
+        if (stream)
+            headers["Keystone-Cache-Stream"] = stream;
         const { results, cache } = resultOf(await this.#client.post(`${url}/api/v1/auth/introspect-batch`, { tokens }, { headers }), url);
         if (!Array.isArray(results) || results.length !== batch.length || results.some((said) => typeof said?.active !== "boolean"))
             throw new Error(`${url} did not answer with a result for each token`);

@@ -1,5 +1,6 @@
 import { type IncomingMessage, type ServerResponse } from "node:http";
 import type { TokenClaims } from "./introspect.js";
+import type { RequestIds } from "./requestids.js";
 import { type Caller } from "./verify.js";
 declare global {
     namespace Express {
@@ -11,7 +12,7 @@ declare global {
 }
 /** A verifier or an introspector. */
 export interface TokenChecker {
-    verify(token: string, caller?: Caller): Promise<TokenClaims>;
+    verify(token: string, caller?: Caller & RequestIds): Promise<TokenClaims>;
 }
 /** Middleware for Express, and for whatever else passes on the request and response of Node.js. */
 export type Middleware = (request: IncomingMessage & {

@@ -22,7 +22,8 @@ export function requireToken(tokens, ...scopes) {
         let claims;
         try {
             const certificate = request.socket instanceof TLSSocket ? request.socket.getPeerCertificate()?.raw : undefined;
-            claims = await tokens.verify(token, { certificate });
+            const { "x-request-id": requestId, traceparent } = request.headers;
+            claims = await tokens.verify(token, { certificate, requestId: requestId?.toString(), traceparent: traceparent?.toString() });
             if (claims.cnf?.jkt)
                 throw new InvalidTokenError("the access token is bound to a key");
         }

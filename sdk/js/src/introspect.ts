@@ -7,6 +7,7 @@ import { isVerdict } from "./errors.js";
 import { Lease } from "./lease.js";
 import { type ClientOptions, Nodes, pauseAfterAllFailed, resultOf, timedOut, tokenForm } from "./nodes.js";
 import { Connections } from "./request.js";
+import { headersOfIds, type RequestIds } from "./requestids.js";
 import { type Caller, type Claims, InvalidTokenError } from "./verify.js";
 
 /** Whom an introspector asks, and in whose name. */
@@ -34,7 +35,7 @@ export interface Introspector {
 	/** Returns what Keystone says. Throws {@link UnavailableError} or {@link RefusedError}, which say nothing about the token. */
 	introspect(token: string): Promise<Introspection>;
 	/** Like introspect, but throws {@link InvalidTokenError} unless the token is active, is for this service, and is the caller's. */
-	verify(token: string, caller?: Caller): Promise<TokenClaims>;
+	verify(token: string, caller?: Caller & RequestIds): Promise<TokenClaims>;
 	/** Closes the connections. Whoever still waits gets an {@link UnavailableError}. */
 	close(): void;
 }
@@ -60,6 +61,7 @@ const maxBatchBytes = 500 << 10; // a node reads 512 KB
 // Question is one caller's token on its way.
 interface Question {
 	token: string;
+	ids?: RequestIds;
 	settled: boolean;
 	settle(outcome: Introspection | Error): void;
 }
@@ -91,8 +93,8 @@ class BatchingIntrospector implements CachingIntrospector {
 		return this.#cache?.hits ?? 0;
 	}
 
-	async verify(token: string, caller?: Caller): Promise<TokenClaims> {
-		const said = this.#cache?.get(token) ?? (await this.#enqueue(token));
+	async verify(token: string, caller?: Caller & RequestIds): Promise<TokenClaims> {
+		const said = this.#cache?.get(token) ?? (await this.#enqueue(token, caller));
 		if (!said.active) throw new InvalidTokenError("the access token is not valid");
 		const isForUs = Array.isArray(said.aud) ? said.aud.includes(this.#audience) : said.aud === this.#audience;
 		if (!isForUs) throw new InvalidTokenError("the access token is not valid");
@@ -110,12 +112,13 @@ class BatchingIntrospector implements CachingIntrospector {
 	}
 
 	// A token never joins a request that was sent earlier, whose answer could predate a revocation.
-	async #enqueue(token: string): Promise<Introspection> {
+	async #enqueue(token: string, ids?: RequestIds): Promise<Introspection> {
 		if (typeof token !== "string" || !tokenForm.test(token)) return { active: false }; // it must not spoil the batch of others
 		return new Promise((resolve, reject) => {
 			const timer = setTimeout(() => question.settle(timedOut(this.#failure)), this.#nodes.timeout);
 			const question: Question = {
 				token,
+				ids,
 				settled: false,
 				settle(outcome) {
 					question.settled = true;
@@ -179,7 +182,8 @@ class BatchingIntrospector implements CachingIntrospector {
 		this.#nodes.checkOpen();
 		this.#lease?.start();
 		const [tokens, stream, asked] = [batch.map(({ token }) => token), this.#cache?.stream, now()];
-		const headers = stream ? { "Keystone-Cache-Stream": stream } : undefined;
+		const headers = headersOfIds(batch.map(({ ids }) => ids));
+		if (stream) headers["Keystone-Cache-Stream"] = stream;
 		const { results, cache } = resultOf(await this.#client.post(`${url}/api/v1/auth/introspect-batch`, { tokens }, { headers }), url);
 		if (!Array.isArray(results) || results.length !== batch.length || results.some((said) => typeof said?.active !== "boolean"))
 			throw new Error(`${url} did not answer with a result for each token`);

@@ -2,6 +2,7 @@ import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:ht
 import { TLSSocket } from "node:tls";
 import { UnavailableError } from "./errors.js";
 import type { TokenClaims } from "./introspect.js";
+import type { RequestIds } from "./requestids.js";
 import { type Caller, InvalidTokenError, StaleError } from "./verify.js";
 
 declare global {
@@ -15,7 +16,7 @@ declare global {
 
 /** A verifier or an introspector. */
 export interface TokenChecker {
-	verify(token: string, caller?: Caller): Promise<TokenClaims>;
+	verify(token: string, caller?: Caller & RequestIds): Promise<TokenClaims>;
 }
 
 /** Middleware for Express, and for whatever else passes on the request and response of Node.js. */
@@ -38,7 +39,8 @@ export function requireToken(tokens: TokenChecker, ...scopes: string[]): Middlew
 		let claims: TokenClaims;
 		try {
 			const certificate = request.socket instanceof TLSSocket ? request.socket.getPeerCertificate()?.raw : undefined;
-			claims = await tokens.verify(token, { certificate });
+			const { "x-request-id": requestId, traceparent } = request.headers;
+			claims = await tokens.verify(token, { certificate, requestId: requestId?.toString(), traceparent: traceparent?.toString() });
 			if (claims.cnf?.jkt) throw new InvalidTokenError("the access token is bound to a key");
 		} catch (error) {
 			if (error instanceof InvalidTokenError) return refuse(response, 401, { "WWW-Authenticate": 'Bearer error="invalid_token"' });

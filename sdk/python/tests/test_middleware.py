@@ -179,3 +179,17 @@ def test_mistakes_are_found_at_the_start(cluster, service, run):
 def test_open_paths_below_a_root_path(run, root, path, is_open):
     app = asgi.RequireToken(FastAPI(), run(STARLETTE)["tokens"], open_paths="/health")
     assert TestClient(app, root_path=root).get(path).status_code == (404 if is_open else 401)
+
+
+@pytest.mark.parametrize("code", [FASTAPI, FLASK, STARLETTE], ids=["FastAPI", "WSGI", "ASGI"])
+def test_refusal_is_found_by_the_ids_of_its_request(cluster, run, code):
+    app = run(code)["app"]
+    client = app.test_client() if hasattr(app, "wsgi_app") else TestClient(app)
+    request, trace = str(uuid.uuid4()), uuid.uuid4().hex
+    ids = {"X-Request-ID": request, "traceparent": f"00-{trace}-00f067aa0ba902b7-01"}
+    assert client.get("/orders", headers={"Authorization": "Bearer nonsense", **ids}).status_code == 401
+    [check] = json.loads(cluster.run("token", "explain", "--request", request, "--json"))["checks"]
+    assert (check["reason"], check["trace_id"]) == ("malformed", trace)
+
+    good = {"Authorization": f"Bearer {cluster.client('--scope', 'read:orders').token()}", "X-Request-ID": "a, b" * 900}
+    assert client.get("/orders", headers=good).status_code == 200

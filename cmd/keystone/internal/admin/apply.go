@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -72,6 +73,7 @@ identity providers, organizations, clients, webhooks and logos. The whole file i
 Applying the same file a second time changes nothing. To get a file to start from, run keystone dump.`,
 		Example: `  keystone apply -f cluster.yaml --dry-run
   keystone apply -f cluster.yaml
+  keystone apply -f cluster.yaml --check --no-secrets
   keystone apply -f cluster.yaml --prune --yes
   keystone apply --schema > keystone.schema.json`,
 		Args: cobra.NoArgs,
@@ -81,6 +83,8 @@ Applying the same file a second time changes nothing. To get a file to start fro
 	f := cmd.Flags()
 	path := f.StringP("file", "f", "", "the YAML file, or - for standard input")
 	f.BoolVar(&r.DryRun, "dry-run", false, "change nothing, and show the planned changes and who would lose access")
+	check := f.Bool("check", false, "like --dry-run, but fail if the cluster differs from the file")
+	f.Bool("no-secrets", false, "for --dry-run or --check: don't read the secrets that the file refers to")
 	f.BoolVar(&r.Prune, "prune", false, "also delete the clients, roles and other objects that are missing from the lists in the file")
 	f.Bool("yes", false, "do not ask before --prune deletes anything or device passwords end; required in scripts")
 	operator.ChangesRules(cmd)
@@ -93,6 +97,11 @@ Applying the same file a second time changes nothing. To get a file to start fro
 				_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\n", text)
 			}
 			return err
+		}
+
+		r.DryRun = r.DryRun || *check
+		if leftOut, _ := f.GetBool("no-secrets"); leftOut && !r.DryRun {
+			return errors.New("--no-secrets needs --dry-run or --check")
 		}
 		return listProblems(cmd, applyPath(cmd, *path, r))
 	}
@@ -112,7 +121,10 @@ func applyPath(cmd *cobra.Command, path string, r api.ApplyRequest) error {
 		}
 	}
 
-	return sendConfiguration(cmd, file, r, func(done api.Applied) error {
+	differs := false
+	err = sendConfiguration(cmd, file, r, func(done api.Applied) error {
+		differs = len(done.Changes) > 0
+
 		var unpruned []string
 		if r.Prune {
 			unpruned = file.NotesOnBlankLists()
@@ -130,9 +142,17 @@ func applyPath(cmd *cobra.Command, path string, r api.ApplyRequest) error {
 		printApplied(cmd.OutOrStdout(), done)
 		return nil
 	})
+
+	if check, _ := cmd.Flags().GetBool("check"); check && differs && err == nil {
+		return errors.New("the cluster differs from the file")
+	}
+	return err
 }
 
 func loadConfiguration(cmd *cobra.Command, path string) (*applyfile.File, error) {
+	secrets := applyfile.SecretsIn(filepath.Dir(path)) // "." for standard input
+	secrets.LeaveOut, _ = cmd.Flags().GetBool("no-secrets")
+
 	switch path {
 	case "":
 		return nil, errors.New("name the configuration file with -f. To get a file that you can start from, run keystone dump")
@@ -144,9 +164,14 @@ func loadConfiguration(cmd *cobra.Command, path string) (*applyfile.File, error)
 		if err != nil {
 			return nil, err
 		}
-		return applyfile.Read(cmd.Context(), "standard input", text, applyfile.SecretsIn("."))
+		return applyfile.Read(cmd.Context(), "standard input", text, secrets)
 	}
-	return applyfile.Load(cmd.Context(), path)
+
+	text, err := textfile.ReadBytes(path, textfile.Largest)
+	if err != nil {
+		return nil, err
+	}
+	return applyfile.Read(cmd.Context(), path, text, secrets)
 }
 
 // confirmPruning makes a dry run. If the file would delete anything, it shows the changes and asks for confirmation.

@@ -222,9 +222,9 @@ func clientCreateCommand() *cobra.Command {
 		if public || (p.SAML.Sent && !cmd.Flags().Changed("type")) {
 			clientType = string(iam.Public)
 		}
-		if kind, _ := chosenKind(cmd.Flags()); kind.defaults != nil {
-			clientType = string(kind.defaults.clientType)
-			kind.fillDefaults(&p)
+		if kind, _ := chosenKind(cmd.Flags()); kind.Defaults != nil {
+			clientType = string(kind.Defaults.Type)
+			kind.FillDefaults(&p)
 		}
 		signIn := newSignIn(p)
 		planned := iam.Client{Type: iam.ClientType(clientType), SignIn: iam.SignInChange(signIn).SignIn()}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 )
 
 const (
@@ -56,8 +57,8 @@ func (g clientFlagGroup) hasFlag(flag *pflag.Flag) bool {
 
 func describeKinds() string {
 	var lines strings.Builder
-	for _, kind := range clientKinds {
-		fmt.Fprintf(&lines, "  %-8s %s\n", kind.name, kind.about)
+	for _, kind := range shorthand.ClientKinds {
+		fmt.Fprintf(&lines, "  %-8s %s\n", kind.Name, kind.About)
 	}
 	return lines.String()
 }
@@ -67,13 +68,13 @@ func printClientUsage(cmd *cobra.Command) error {
 	out, example := cmd.OutOrStderr(), cmd.Example
 	kind, chosen := chosenKind(cmd.Flags())
 	if chosen {
-		example = "  " + kind.exampleCommand()
+		example = "  " + exampleOfKind(kind)
 	}
 
 	fmt.Fprintf(out, "Usage:\n  %s\n\nExamples:\n%s\n", cmd.UseLine(), example)
 	all := cli.WantsAllHelp(cmd) || cmd.Flags().Lookup("kind") == nil
 	for _, group := range clientFlagGroups {
-		if all || slices.Contains(strings.Fields(group.kinds), kind.name) {
+		if all || slices.Contains(strings.Fields(group.kinds), kind.Name) {
 			printFlags(out, "Flags for "+group.title, cmd.Flags(), group.hasFlag)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
+
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 )
 
 // consoleKinds returns the settings of each kind as the console's source spells them.
@@ -28,16 +30,16 @@ func consoleKinds(t *testing.T) map[string]string {
 	return kinds
 }
 
-func (d *clientDefaults) asTypeScript() string {
+func asTypeScript(d *shorthand.ClientDefaults) string {
 	if d == nil {
 		return ""
 	}
 
-	text := fmt.Sprintf("client_type: %q, grant_types: %s, require_pkce: %t", d.clientType, strings.ReplaceAll(fmt.Sprintf("%q", d.grants), " ", ", "), d.pkce)
-	if d.protocol != "" {
-		text += fmt.Sprintf(", protocol: %q", d.protocol)
+	text := fmt.Sprintf("client_type: %q, grant_types: %s, require_pkce: %t", d.Type, strings.ReplaceAll(fmt.Sprintf("%q", d.Grants), " ", ", "), d.PKCE)
+	if d.Protocol != "" {
+		text += fmt.Sprintf(", protocol: %q", d.Protocol)
 	}
-	if d.linux {
+	if d.Linux {
 		text += ", linux: true"
 	}
 	return "settings: { " + text + " }"
@@ -45,11 +47,11 @@ func (d *clientDefaults) asTypeScript() string {
 
 func TestKindsAreThoseOfTheConsole(t *testing.T) {
 	console := consoleKinds(t)
-	for _, kind := range clientKinds {
-		if want, exists := console[kind.name]; !exists || kind.defaults.asTypeScript() != want {
-			t.Errorf("--kind %s has\n%s\nbut the console has\n%s", kind.name, kind.defaults.asTypeScript(), want)
+	for _, kind := range shorthand.ClientKinds {
+		if want, exists := console[kind.Name]; !exists || asTypeScript(kind.Defaults) != want {
+			t.Errorf("--kind %s has\n%s\nbut the console has\n%s", kind.Name, asTypeScript(kind.Defaults), want)
 		}
-		delete(console, kind.name)
+		delete(console, kind.Name)
 	}
 
 	if len(console) > 0 {
@@ -58,14 +60,14 @@ func TestKindsAreThoseOfTheConsole(t *testing.T) {
 }
 
 func TestExamplesOfKinds(t *testing.T) {
-	for _, kind := range clientKinds {
+	for _, kind := range shorthand.ClientKinds {
 		flags := clientCreateCommand().Flags()
-		err := flags.Parse(strings.Fields(kind.exampleCommand()))
+		err := flags.Parse(strings.Fields(exampleOfKind(kind)))
 		if err == nil {
 			err = checkKindFlags(flags)
 		}
 		if err != nil {
-			t.Errorf("%s: %v", kind.exampleCommand(), err)
+			t.Errorf("%s: %v", exampleOfKind(kind), err)
 		}
 	}
 }

@@ -1,13 +1,11 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -20,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/certfile"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
 )
 
@@ -34,7 +33,7 @@ func signInFlags(f *pflag.FlagSet, r *api.PatchClientRequest) {
 	f.Bool("third-party", false, "mark the application as run by somebody else. Users are asked for consent, and the application gets only the scopes that a user allows")
 	cli.SetsField(f, "first_party", "third-party")
 	flags.StringSlice(&r.RequestableScopes, "requestable-scope", "scope that a third-party application can request, in addition to those of OpenID Connect; can be repeated")
-	flags.StringSlice(&r.GrantTypes, "grant-type", "grant type that the client can use: "+strings.Join(shortGrants(), ", ")+"; can be repeated")
+	flags.StringSlice(&r.GrantTypes, "grant-type", "grant type that the client can use: "+strings.Join(shorthand.ShortGrants(), ", ")+"; can be repeated")
 	flags.BoolDefaultTrue(&r.RequirePKCE, "require-pkce", "refuse authorization requests without a code_challenge")
 	flags.Bool(&r.RequirePushedRequests, "require-par", "accept only pushed authorization requests (PAR, RFC 9126)")
 	flags.Bool(&r.BoundAccessTokens, "dpop-bound-tokens", "issue only access tokens that are bound to a key (DPoP, RFC 9449)")
@@ -47,24 +46,10 @@ func signInFlags(f *pflag.FlagSet, r *api.PatchClientRequest) {
 	flags.String(&r.IDTokenSignedResponseAlg, "id-token-algorithm", "signature algorithm of the client's ID tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; empty = "+iam.DefaultIDAlgorithm)
 }
 
-// longGrants maps the short names of grant types to their full names.
-var longGrants = map[string]string{"device_code": iam.GrantDeviceCode, "token_exchange": iam.GrantTokenExchange}
-
-func longGrant(name string) string { return cmp.Or(longGrants[name], name) }
-
-// shortGrants returns the names of all grant types, in the short form where there is one.
-func shortGrants() []string {
-	names := slices.Clone(iam.GrantTypes)
-	for short, long := range longGrants {
-		names[slices.Index(names, long)] = short
-	}
-	return names
-}
-
 // signInChange copies into the request the sign-in flags whose values must be converted or read from files.
 func signInChange(f *pflag.FlagSet, r *api.PatchClientRequest) error {
 	for i, grant := range r.GrantTypes.Value {
-		r.GrantTypes.Value[i] = longGrant(grant)
+		r.GrantTypes.Value[i] = shorthand.LongGrant(grant)
 	}
 
 	if third, _ := f.GetBool("third-party"); f.Changed("third-party") {

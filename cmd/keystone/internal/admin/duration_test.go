@@ -3,6 +3,8 @@ package admin
 import (
 	"testing"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 )
 
 func TestLengthsOfTime(t *testing.T) {
@@ -24,7 +26,7 @@ func FuzzParseDaysOrDuration(f *testing.F) {
 	f.Add("1w2d3h")
 	f.Add("90m")
 	f.Fuzz(func(t *testing.T, text string) {
-		got, err := parseDaysOrDuration(text)
+		got, err := shorthand.ParseDuration(text)
 		if want, notGo := time.ParseDuration(text); notGo == nil && (err != nil || got != want) {
 			t.Errorf("%q is %v, %v; want %v", text, got, err, want)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 	"github.com/keystone-auth/keystone/internal/text/typed"
 )
 
@@ -23,7 +24,7 @@ func clientLists(c api.Client, r *api.PatchClientRequest) []editableList {
 			flag:    "grant-type",
 			now:     c.GrantTypes,
 			request: &r.GrantTypes,
-			key:     longGrant,
+			key:     shorthand.LongGrant,
 			ifEmpty: "the client has the default grant types",
 		},
 		{flag: "redirect-uri", now: c.RedirectURIs, request: &r.RedirectURIs, key: typed.URL, ifEmpty: withoutRedirects},

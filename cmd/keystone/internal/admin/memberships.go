@@ -10,6 +10,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 )
 
 // membershipEndFlags adds --for and --until. what is the thing that ends, such as "the membership".
@@ -36,7 +37,7 @@ func readMembershipEnd(cmd *cobra.Command) (end *time.Time, given bool, err erro
 
 // endAfter parses the value of --for, which may have weeks and days, and returns the time that long after now.
 func endAfter(text string, now time.Time) (*time.Time, error) {
-	length, err := parseDaysOrDuration(text)
+	length, err := shorthand.ParseDuration(text)
 	if err != nil || length < time.Second {
 		return nil, cli.BadValue("for", "must be a length of time such as 30m, 4h, 1d12h or 2w")
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
@@ -35,7 +36,7 @@ func parseOwnerLimit(flag, text string) (int64, error) {
 		return 0, nil
 	}
 
-	limit, err := parseDaysOrDuration(text)
+	limit, err := shorthand.ParseDuration(text)
 	if err != nil || limit < time.Second {
 		return 0, cli.BadValue(flag, "must be a time from 10s to 3650d, such as 12h or 30d")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 )
 
 // definitionFlags defines the flags that sites and profiles share. They choose what is sent to a site.
@@ -206,7 +207,7 @@ func parseFeedAge(text string) (int64, error) {
 	if text == "" {
 		return 0, nil
 	}
-	age, err := parseDaysOrDuration(text)
+	age, err := shorthand.ParseDuration(text)
 	if err != nil || age < iam.MinFeedAge || age > iam.MaxFeedAge {
 		return 0, cli.BadValue("max-age", "must be from 1h to 365d, such as 14d or 36h")
 	}
@@ -215,7 +216,7 @@ func parseFeedAge(text string) (int64, error) {
 
 // parseExtensionLimit returns seconds. An empty text stands for the usual limit.
 func parseExtensionLimit(flag, text string, usual time.Duration) (api.Patch[int64], error) {
-	limit, err := parseDaysOrDuration(text)
+	limit, err := shorthand.ParseDuration(text)
 	if text == "" {
 		limit, err = usual, nil
 	}

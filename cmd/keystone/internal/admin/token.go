@@ -18,7 +18,7 @@ import (
 )
 
 func tokenCommand() *cobra.Command {
-	return cli.Group("token", "Find out why a token is refused", tokenExplainCommand())
+	return cli.Group("token", "Find out why a token is refused", tokenExplainCommand(), tokenRefusalsCommand())
 }
 
 func tokenExplainCommand() *cobra.Command {
@@ -27,9 +27,12 @@ func tokenExplainCommand() *cobra.Command {
 		Short: "Show whether a token is active for a client, and if not, why",
 		Long: `Reads an access token or an API key from standard input, or from --file. Shows whether introspection reports the token
 as active, and why. You cannot pass the token as an argument, because other users of this machine can see the arguments
-of a command.`,
+of a command.
+
+With --request, the command needs no token. It asks all nodes why they have refused the request with that ID.`,
 		Example: `  echo "$TOKEN" | keystone token explain --client orders
-  keystone token explain --file token.txt --json`,
+  keystone token explain --file token.txt --json
+  keystone token explain --request 7f3c9a1e5b2d4c68a0e1f2d3c4b5a697`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || (len(args) == 1 && args[0] != "-") {
 				return errors.New(`do not pass the token as an argument, because other users of this machine can see a command's arguments. Pass the token on standard input: echo "$TOKEN" | keystone token explain`)
@@ -40,7 +43,14 @@ of a command.`,
 
 	clientID := cmd.Flags().String("client", "", "check the token as if the service with this client_id had received it. Without this flag, the command assumes that the service is allowed to check the token")
 	file := cmd.Flags().String("file", "-", "file with the token, or - for standard input")
+	request := cmd.Flags().String("request", "", "explain the request with this X-Request-ID or trace ID, instead of a token")
+	cli.SetsField(cmd.Flags(), "request_id", "request")
+	cmd.MarkFlagsMutuallyExclusive("request", "file")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *request != "" {
+			return showRefusals(cmd, api.RefusalQuery{RequestID: *request, ClientID: *clientID}, printChecksOfRequest)
+		}
+
 		token, err := readToken(cmd, *file)
 		if err != nil {
 			return fmt.Errorf("the token could not be read: %w", err)

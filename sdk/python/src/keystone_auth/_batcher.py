@@ -15,6 +15,7 @@ from ._errors import KeystoneError, NodeError, UnavailableError
 from ._lease import Lease
 from ._nodes import PAUSE_AFTER_ALL_FAILED
 from ._process import now
+from ._request_ids import RequestIds, headers_of_ids
 
 # So many requests are under way at once. Tokens that arrive meanwhile form the next batch, so nobody waits for a batch
 # to fill. A token never joins a request that was sent earlier, whose answer could predate a revocation.
@@ -25,6 +26,7 @@ _MAX_BATCH_BYTES = 500 << 10  # A node reads 512 KB.
 
 class _Question(NamedTuple):
     token: str
+    ids: RequestIds
     answer: Future[Claims]
 
 
@@ -41,9 +43,9 @@ class Batcher:
         self._lease: Lease | None = None
         self._closed = False
 
-    def submit(self, token: str) -> Future[Claims]:
+    def submit(self, token: str, ids: RequestIds) -> Future[Claims]:
         """Queues a token. A caller who stops waiting cancels the future."""
-        question = _Question(token, Future())
+        question = _Question(token, ids, Future())
         with self._changed:
             if self._closed:
                 raise UnavailableError("the introspector is closed")
@@ -105,7 +107,9 @@ class Batcher:
     def _ask(self, url: str, batch: list[_Question]) -> None:
         tokens = [question.token for question in batch]
         stream = self.cache.stream if self.cache else None
-        headers = {"Keystone-Cache-Stream": stream} if stream else None
+        headers = headers_of_ids([question.ids for question in batch])
+        if stream:
+            headers["Keystone-Cache-Stream"] = stream
         asked = now()
         said = self._client.post(f"{url}/api/v1/auth/introspect-batch", {"tokens": tokens}, headers).result()
         results = said.get("results")

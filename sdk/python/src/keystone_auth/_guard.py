@@ -9,6 +9,7 @@ from typing import Any, Protocol
 from ._claims import Claims
 from ._errors import InvalidTokenError, KeystoneError, UnavailableError, log
 from ._introspector import BaseIntrospector
+from ._request_ids import RequestIds
 
 Names = str | Iterable[str]
 
@@ -38,34 +39,35 @@ class Guard:
         if not all(re.fullmatch(r"[!#-\[\]-~]+", scope) for scope in self.scopes):
             raise ValueError("each scope must be a text such as read:orders")
         self._roles, self._groups = _any_of("role", role), _any_of("group", group)
-        self._verify: Callable[[str, bytes | None], Claims]
-        self._verify_async: Callable[[str, bytes | None], Awaitable[Claims]] | None = None
+        self._verify: Callable[[str, bytes | None, RequestIds], Claims]
+        self._verify_async: Callable[[str, bytes | None, RequestIds], Awaitable[Claims]] | None = None
         if isinstance(tokens, BaseIntrospector):
             tokens._required_audience()
             self._verify, self._verify_async = tokens._verify, tokens._verify_async
         else:
-            self._verify = tokens.verify
+            self._verify = lambda token, certificate, _: tokens.verify(token, certificate)
 
-    def check(self, authorization: str, certificate: str | None) -> Claims:
+    def check(self, authorization: str, certificate: str | None, ids: RequestIds) -> Claims:
         """Returns the claims of the caller, whose certificate is in PEM, or raises a Refusal."""
         try:
-            return self._authorize(self._verify(_bearer_token(authorization), _der(certificate)))
+            return self._authorize(self._verify(_bearer_token(authorization), _der(certificate), ids))
         except KeystoneError as error:
             raise _refusal_for(error) from error
 
     async def check_asgi(self, scope: Mapping[str, Any]) -> Claims:
         """Like `check`, for the scope of an ASGI connection."""
-        authorization, certificate = "", None
-        for name, value in scope["headers"]:
-            if name == b"authorization":
-                authorization = value.decode("latin-1")
-                break
+        headers = {b"authorization": "", b"x-request-id": "", b"traceparent": ""}
+        for name, value in reversed(list(scope["headers"])):  # The first of several headers counts.
+            if name in headers:
+                headers[name] = value.decode("latin-1")
+        authorization, certificate = headers[b"authorization"], None
+        ids = RequestIds(headers[b"x-request-id"], headers[b"traceparent"])
         if (extensions := scope.get("extensions")) and "tls" in extensions:
             certificate = next(iter(extensions["tls"].get("client_cert_chain") or ()), None)
         if self._verify_async is None:
-            return self.check(authorization, certificate)
+            return self.check(authorization, certificate, ids)
         try:
-            return self._authorize(await self._verify_async(_bearer_token(authorization), _der(certificate)))
+            return self._authorize(await self._verify_async(_bearer_token(authorization), _der(certificate), ids))
         except KeystoneError as error:
             raise _refusal_for(error) from error
 

@@ -12,6 +12,7 @@ from ._claims import INACTIVE, Claims, accept, may_be_token
 from ._credentials import AuthenticatedNodes, Credentials
 from ._nodes import Authorities, Cluster, Nodes, timed_out
 from ._process import PerProcess
+from ._request_ids import NO_IDS, RequestIds
 
 _Self = TypeVar("_Self", bound="BaseIntrospector")
 
@@ -85,11 +86,11 @@ class BaseIntrospector:
             return claims
         return None if may_be_token(token) else INACTIVE  # It must not spoil the batch of others.
 
-    def _introspect(self, token: str) -> Claims:
+    def _introspect(self, token: str, ids: RequestIds = NO_IDS) -> Claims:
         if (claims := self._known(token)) is not None:
             return claims
         batcher = self._batcher.get()
-        answer = batcher.submit(token)
+        answer = batcher.submit(token, ids)
         try:
             return answer.result(self._timeout)
         except concurrent.futures.TimeoutError:
@@ -97,21 +98,21 @@ class BaseIntrospector:
         finally:
             answer.cancel()
 
-    async def _ask_async(self, token: str) -> Claims:
+    async def _ask_async(self, token: str, ids: RequestIds = NO_IDS) -> Claims:
         batcher = self._batcher.get()
         try:
-            return await asyncio.wait_for(asyncio.wrap_future(batcher.submit(token)), self._timeout)
+            return await asyncio.wait_for(asyncio.wrap_future(batcher.submit(token, ids)), self._timeout)
         except asyncio.TimeoutError:
             raise timed_out(batcher.failure) from batcher.failure
 
-    def _verify(self, token: str, certificate: bytes | None = None) -> Claims:
+    def _verify(self, token: str, certificate: bytes | None, ids: RequestIds = NO_IDS) -> Claims:
         audience = self._required_audience()
-        return accept(self._introspect(token), audience, certificate)
+        return accept(self._introspect(token, ids), audience, certificate)
 
-    async def _verify_async(self, token: str, certificate: bytes | None = None) -> Claims:
+    async def _verify_async(self, token: str, certificate: bytes | None, ids: RequestIds = NO_IDS) -> Claims:
         audience = self._required_audience()
         claims = self._known(token)
-        return accept(await self._ask_async(token) if claims is None else claims, audience, certificate)
+        return accept(await self._ask_async(token, ids) if claims is None else claims, audience, certificate)
 
 
 class Introspector(BaseIntrospector):

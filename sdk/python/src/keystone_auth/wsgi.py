@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from ._guard import Checker, Guard, Names, Refusal, name_set
+from ._request_ids import RequestIds
 
 __all__ = ["RequireToken"]
 
@@ -29,8 +30,9 @@ class RequireToken:
 
     def __call__(self, environ: dict[str, Any], start_response: Callable[..., Any]) -> Iterable[bytes]:
         if environ.get("PATH_INFO") not in self._open_paths:
+            ids = RequestIds(environ.get("HTTP_X_REQUEST_ID", ""), environ.get("HTTP_TRACEPARENT", ""))
             try:
-                caller = self._guard.check(environ.get("HTTP_AUTHORIZATION", ""), environ.get("SSL_CLIENT_CERT"))
+                caller = self._guard.check(environ.get("HTTP_AUTHORIZATION", ""), environ.get("SSL_CLIENT_CERT"), ids)
             except Refusal as refusal:
                 headers = {"Content-Type": "text/plain", "Content-Length": str(len(refusal.text)), **refusal.headers}
                 start_response(f"{refusal.status} {refusal.text}", list(headers.items()))

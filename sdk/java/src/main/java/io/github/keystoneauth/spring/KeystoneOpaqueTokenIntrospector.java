@@ -4,6 +4,7 @@ import io.github.keystoneauth.tokens.Claims;
 import io.github.keystoneauth.tokens.Introspector;
 import io.github.keystoneauth.tokens.InvalidTokenException;
 import io.github.keystoneauth.tokens.KeystoneException;
+import io.github.keystoneauth.tokens.RequestIds;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,6 +17,8 @@ import org.springframework.security.oauth2.server.resource.introspection.BadOpaq
 import org.springframework.security.oauth2.server.resource.introspection.OAuth2IntrospectionAuthenticatedPrincipal;
 import org.springframework.security.oauth2.server.resource.introspection.OAuth2IntrospectionException;
 import org.springframework.security.oauth2.server.resource.introspection.OpaqueTokenIntrospector;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 
 /**
  * Checks bearer tokens for Spring Security. The principal's name is the claim {@code sub}, and its
@@ -35,7 +38,7 @@ public final class KeystoneOpaqueTokenIntrospector
   @Override
   public OAuth2AuthenticatedPrincipal introspect(String token) {
     try {
-      Claims claims = tokens.verify(token);
+      Claims claims = tokens.verify(token, null, idsOfCurrentRequest());
       return new OAuth2IntrospectionAuthenticatedPrincipal(
           claims.subject(), attributesOf(claims), authoritiesOf(claims));
     } catch (InvalidTokenException invalid) {
@@ -48,6 +51,14 @@ public final class KeystoneOpaqueTokenIntrospector
   @Override
   public void close() {
     tokens.close();
+  }
+
+  private static RequestIds idsOfCurrentRequest() {
+    if (RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current) {
+      var request = current.getRequest();
+      return new RequestIds(request.getHeader("X-Request-ID"), request.getHeader("traceparent"));
+    }
+    return RequestIds.NONE;
   }
 
   /** Gives the standard claims the types that they have in Spring's own introspector. */

@@ -54,7 +54,12 @@ public final class Introspector implements AutoCloseable {
 
   /** Like {@link #verify(String)}, but the token may be bound to the caller's TLS certificate. */
   public Claims verify(String token, X509Certificate certificate) {
-    Claims claims = introspect(token);
+    return verify(token, certificate, RequestIds.NONE);
+  }
+
+  /** Like {@link #verify(String, X509Certificate)}, and passes the IDs of the request on. */
+  public Claims verify(String token, X509Certificate certificate, RequestIds ids) {
+    Claims claims = introspect(token, ids);
     if (!claims.active() || !claims.audiences().contains(audience)) {
       throw new InvalidTokenException("the access token is not valid");
     }
@@ -68,6 +73,10 @@ public final class Introspector implements AutoCloseable {
 
   /** Returns what Keystone says about a token, without the checks of {@link #verify(String)}. */
   public Claims introspect(String token) {
+    return introspect(token, RequestIds.NONE);
+  }
+
+  private Claims introspect(String token, RequestIds ids) {
     if (closed) {
       throw new UnavailableException("this introspector is closed", null);
     }
@@ -86,7 +95,7 @@ public final class Introspector implements AutoCloseable {
       lease.start(); // No earlier, because a JVM that is still starting would delay revocations.
     }
     try {
-      return nodes.askAny((url, deadline) -> ask(url, token, deadline));
+      return nodes.askAny((url, deadline) -> ask(url, token, ids, deadline));
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new UnavailableException("the token check was interrupted", interrupted);
@@ -105,12 +114,13 @@ public final class Introspector implements AutoCloseable {
     lease.close();
   }
 
-  private Claims ask(String url, String token, Deadline deadline)
+  private Claims ask(String url, String token, RequestIds ids, Deadline deadline)
       throws IOException, InterruptedException {
     ObjectNode body = JsonNodeFactory.instance.objectNode();
     body.putArray("tokens").add(token);
     var request =
         Nodes.post(url + "/api/v1/auth/introspect-batch", "application/json", body.toString());
+    ids.addTo(request);
     String stream = cache.stream();
     if (stream != null) {
       request.header("Keystone-Cache-Stream", stream);

@@ -8,18 +8,23 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.github.keystoneauth.spring.KeystoneOpaqueTokenIntrospector;
+import jakarta.servlet.http.HttpServletRequest;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.security.oauth2.server.resource.introspection.BadOpaqueTokenException;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 
 /** Uses a node that serves HTTPS under the cluster's own root. check.sh sets KEYSTONE. */
 @Timeout(120)
@@ -104,6 +109,28 @@ class RealNodeTest {
       var refusal = assertThrows(RefusedException.class, () -> tokens.verify(token));
       assertEquals("invalid_client", refusal.code());
     }
+  }
+
+  @Test
+  void refusalIsFoundByTheIdsOfItsRequest() throws Exception {
+    String trace = "4bf92f3577b34da6a3ce929d0e0e4736";
+    var headers =
+        Map.of("X-Request-ID", "java-1", "traceparent", "00-" + trace + "-00f067aa0ba902b7-01");
+    var request = (HttpServletRequest) Proxy.newProxyInstance(getClass().getClassLoader(),
+        new Class<?>[] {HttpServletRequest.class}, (self, method, names) -> headers.get(names[0]));
+
+    RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(request));
+    Introspector tokens = options().ca(root).build();
+    try (var spring = new KeystoneOpaqueTokenIntrospector(tokens)) {
+      assertThrows(BadOpaqueTokenException.class, () -> spring.introspect("nonsense"));
+      assertEquals("orders", tokens.verify(token, null, new RequestIds("a\r\nb", "")).subject());
+    } finally {
+      RequestContextHolder.resetRequestAttributes();
+    }
+
+    JsonNode check = json("token explain --request java-1").at("/checks/0");
+    assertEquals("malformed", check.get("reason").asText());
+    assertEquals(trace, check.get("trace_id").asText());
   }
 
   @Test

@@ -1,4 +1,4 @@
-package admin
+package shorthand
 
 import (
 	"regexp"
@@ -8,8 +8,8 @@ import (
 
 var weeksOrDays = regexp.MustCompile(`[0-9.]+[wd]`)
 
-// parseDaysOrDuration reads a Go duration that may also have weeks and days, such as 14d, 2w or 1d12h.
-func parseDaysOrDuration(text string) (time.Duration, error) {
+// ParseDuration reads a Go duration that may also have weeks and days, such as 14d, 2w or 1d12h.
+func ParseDuration(text string) (time.Duration, error) {
 	return time.ParseDuration(weeksOrDays.ReplaceAllStringFunc(text, func(part string) string {
 		number, err := strconv.ParseFloat(part[:len(part)-1], 64)
 		if err != nil {
