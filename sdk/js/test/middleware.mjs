@@ -92,13 +92,14 @@ test("a token that is bound to a certificate needs it on the connection", async 
 
 test("each refused token of a batch is found by its request's IDs", async (t) => {
 	const app = await guard(t, createIntrospector({ urls: [issuer], audience, timeout: 120, ...credentials }));
+	const good = await clerk.token();
 	const revoked = await clerk.token();
 	await clerk.revoke(revoked);
 
 	const trace = "4bf92f3577b34da6a3ce929d0e0e4736";
 	const ask = async (token, headers) => (await fetch(app, { headers: { authorization: `Bearer ${token}`, ...headers } })).status;
 	const statuses = await Promise.all([
-		ask(await clerk.token(), { "X-Request-ID": "a, b ä" }),
+		ask(good, { "X-Request-ID": "a, b ä" }),
 		ask("nonsense", { "X-Request-ID": "js-1" }),
 		ask(revoked, { traceparent: `00-${trace}-00f067aa0ba902b7-01` }),
 	]);
