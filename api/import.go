@@ -46,6 +46,7 @@ type ImportRequest struct {
 	Groups   []ImportGroup   `json:"groups,omitempty"` // The groups to import.
 	Users    []ImportUser    `json:"users,omitempty"`
 	Clients  []ImportClient  `json:"clients,omitempty"`
+	APIKeys  []ImportAPIKey  `json:"api_keys,omitempty"` // The API keys to import. Their owners must exist.
 	Sessions []ImportSession `json:"sessions,omitempty"`
 	Deleted  []ImportDeleted `json:"deleted,omitempty"`
 
@@ -253,7 +254,7 @@ type ImportSession struct {
 
 // ImportDeleted is a row that was deleted in the other system.
 type ImportDeleted struct {
-	Kind string `json:"kind"` // The kind of resource: "scope", "role", "group", "user", "client" or "session".
+	Kind string `json:"kind"` // The kind of resource: "scope", "role", "group", "user", "client", "api_key" or "session".
 	ID   string `json:"id"`
 }
 
@@ -308,7 +309,7 @@ func (e RefusalEffects) Plus(other RefusalEffects) RefusalEffects {
 
 // ImportNote is the result of importing one row.
 type ImportNote struct {
-	Kind string `json:"kind"` // The kind of resource: "scope", "role", "group", "user", "client" or "session".
+	Kind string `json:"kind"` // The kind of resource: "scope", "role", "group", "user", "client", "api_key" or "session".
 	ID   string `json:"id"`
 	// The result for the row: "created", "updated", "unchanged", "deleted", "refused" or "kept". The value "kept" means that Keystone
 	// imported the row but had to adjust it.

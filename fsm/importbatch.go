@@ -37,6 +37,8 @@ type ImportBatch struct {
 	// FormerPosix are imported before groups and users, so that no group or user is assigned one of these names or
 	// numbers.
 	FormerPosix []iam.FormerPosix `cbor:"600,keyasint,omitempty"`
+	// APIKeys are imported after their owners. The key of a service names its owner only by ClientID.
+	APIKeys []iam.APIKey `cbor:"1490,keyasint,omitempty" since:"12"`
 	// Blocked are users and clients whose rows are too damaged to tell what access they have.
 	Blocked []BlockedAccount `cbor:"960,keyasint,omitempty"`
 	// StrictFactors changes iam.Import.StrictFactors.
@@ -357,6 +359,10 @@ func (b *importing) take() error {
 
 	for _, account := range b.batch.Blocked {
 		b.takeBlocked(account)
+	}
+
+	for _, k := range b.batch.APIKeys {
+		b.apiKey(k)
 	}
 
 	for _, s := range b.batch.Sessions {

@@ -52,7 +52,8 @@ func (c *ImportBatch) Validate() error {
 }
 
 func (c *ImportBatch) rows() int {
-	return len(c.Scopes) + len(c.Roles) + len(c.Groups) + len(c.Users) + len(c.Clients) + len(c.Sessions) + len(c.Deleted) + len(c.FormerPosix)
+	return len(c.Scopes) + len(c.Roles) + len(c.Groups) + len(c.Users) + len(c.Clients) + len(c.Sessions) +
+		len(c.Deleted) + len(c.FormerPosix) + len(c.APIKeys)
 }
 
 // DropInvalid removes the rows that are invalid regardless of the state, counts them as refused, and returns a note for
@@ -65,6 +66,7 @@ func (c *ImportBatch) DropInvalid() (notes []ImportNote) {
 	c.Groups = sift(s, iam.ImportGroup, c.Groups, func(r ImportedGroup) iam.ID { return r.Group.ID }, checkImportedGroup)
 	c.Users = sift(s, iam.ImportUser, c.Users, func(r ImportedUser) iam.ID { return r.User.ID }, checkImportedUser)
 	c.Clients = sift(s, iam.ImportClient, c.Clients, func(r ImportedClient) iam.ID { return r.Client.ID }, checkImportedClient)
+	c.APIKeys = sift(s, iam.ImportAPIKey, c.APIKeys, idOfImportedKey, checkImportedAPIKey)
 	c.Sessions = sift(s, iam.ImportSession, c.Sessions, func(r iam.LegacySession) iam.ID { return r.ID }, checkLegacySession)
 	c.Deleted = slices.DeleteFunc(slices.Clone(c.Deleted), func(key ImportedKey) bool {
 		return s.refuses(key, checkKey(key))
@@ -114,8 +116,8 @@ func (s sieve) refuses(key ImportedKey, err error) bool {
 }
 
 func checkKey(key ImportedKey) error {
-	if key.Kind < iam.ImportScope || key.Kind > iam.ImportGroup {
-		return iam.Invalid("kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\" or \"session\"")
+	if key.Kind != iam.ImportAPIKey && (key.Kind < iam.ImportScope || key.Kind > iam.ImportGroup) {
+		return iam.Invalid("kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\", \"api_key\" or \"session\"")
 	}
 	if key.ID.IsZero() {
 		return iam.Invalid("id", "must be a UUID")
@@ -317,6 +319,11 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 	for i := range c.Blocked {
 		p := next(store.Encode(&c.Blocked[i]))
 		p.Blocked = append(p.Blocked, c.Blocked[i])
+	}
+
+	for i := range c.APIKeys {
+		p := next(store.Encode(&c.APIKeys[i]))
+		p.APIKeys = append(p.APIKeys, c.APIKeys[i])
 	}
 
 	for i := range c.Sessions {

@@ -18,6 +18,11 @@ func keptHere(kind iam.ImportKind) string {
 // delete removes a row that was deleted at its source. An import may remove only the rows that it has imported: whoever
 // can write to the source must not be able to remove accounts that were created here.
 func (b *importing) delete(key ImportedKey) {
+	if key.Kind == iam.ImportAPIKey {
+		b.deleteAPIKey(key.ID)
+		return
+	}
+
 	rec, known := b.tx.Imported(key.Kind, key.ID)
 	if !known || rec.Source != b.batch.Source {
 		if b.exists(key) {

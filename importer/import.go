@@ -130,6 +130,9 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 			if err := send.disableMissingClients(groupCtx); err != nil {
 				return err
 			}
+			if err := send.revokeMissingKeys(groupCtx); err != nil {
+				return err
+			}
 			return send.deleteGoneGroups(groupCtx, s)
 		})
 	})

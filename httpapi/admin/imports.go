@@ -215,7 +215,7 @@ func (a *API) describeImport(i iam.Import) api.ImportState {
 func (a *API) importedRows(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.ImportedRows, error) {
 	kind := iam.ImportKind(max(0, slices.Index(iam.ImportKinds[:], x.Query("kind"))))
 	if kind == 0 {
-		return api.ImportedRows{}, iam.Invalid("kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\" or \"session\"")
+		return api.ImportedRows{}, iam.Invalid("kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\", \"api_key\" or \"session\"")
 	}
 
 	var after iam.ID

@@ -46,8 +46,17 @@ func (x *Exchange) Authorization() (scheme, value []byte, err error) {
 	}
 
 	scheme, value, _ = bytes.Cut(all[0], []byte(" "))
-	return scheme, bytes.TrimSpace(value), nil
+	value = bytes.TrimSpace(value)
+
+	// Any other text with this scheme is for the website behind the proxy, whose visitor may have a cookie.
+	if x.Route.Path == VerifyPath && bytes.EqualFold(scheme, []byte(keyScheme)) && x.server.View.HasAPIKey(value) {
+		scheme = bearer
+	}
+	return scheme, value, nil
 }
+
+// keyScheme is the scheme with which the users of Django REST framework send their API keys.
+const keyScheme = "Token"
 
 // isEmptyBasic recognizes Basic credentials with neither an ID nor a secret. Swagger UI sends them if both fields are left blank.
 func isEmptyBasic(header []byte) bool {

@@ -17,20 +17,24 @@ import (
 // RevokeToken authenticates the caller like EnterClient, and revokes the token. The request counts toward the default limit only if
 // there is nothing that the caller could revoke.
 func (x *Exchange) RevokeToken(ctx context.Context, id, clientSecret, raw string) error {
-	if refusal := x.IdentifyClient(ctx, id, clientSecret); refusal != nil && !x.reportsFoundKey(id, raw) {
-		return cmp.Or(x.admitRoute(), refusal)
+	isFoundKey := x.isAnonymous(id) && secret.IsAPIKey(raw)
+	if refusal := x.IdentifyClient(ctx, id, clientSecret); refusal != nil && !isFoundKey {
+		// An imported key may be weak, so the limit applies before the answer tells whether it exists.
+		if err := x.admitRoute(); err != nil || !x.isAnonymous(id) || !x.server.View.HasAPIKey([]byte(raw)) {
+			return cmp.Or(err, refusal)
+		}
 	}
+
 	index, err := x.server.OAuth.RevokeIfAdmitted(ctx, x.Caller, raw, x.Origin(), x.admitRouteAs)
 	x.Reflects(index)
 	return err
 }
 
-// reportsFoundKey tells whether somebody without credentials sends an API key. Whoever has a key could use it, and so
-// may revoke it.
-func (x *Exchange) reportsFoundKey(clientID, raw string) bool {
+// isAnonymous tells whether a request has no credentials. Whoever has an API key could use it, and so may revoke it
+// that way.
+func (x *Exchange) isAnonymous(clientID string) bool {
 	hasHeader := len(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0
-	hasCredentials := hasHeader || clientID != "" || len(x.Form.Get(paramAssertion)) > 0
-	return !hasCredentials && secret.IsAPIKey(raw)
+	return !hasHeader && clientID == "" && len(x.Form.Get(paramAssertion)) == 0
 }
 
 // endsAccess tells whether the request only ends sessions, tokens or keys, and its caller is allowed to do so.

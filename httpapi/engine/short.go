@@ -13,6 +13,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/state/view"
@@ -71,7 +72,10 @@ func (p *Plain) CookieHeader() *fasthttp.RequestHeader {
 func (p *Plain) IdentifyBearer() bool {
 	token, isBearer := bytes.CutPrefix(p.Authorization, []byte("Bearer "))
 	if !isBearer {
-		return false
+		var isKey bool
+		if token, isKey = bytes.CutPrefix(token, []byte(keyScheme+" ")); !isKey || !secret.MayBeAPIKey(token) {
+			return false
+		}
 	}
 
 	claims, foreign := p.view.VerifyKnown(token, p.Now)

@@ -52,7 +52,7 @@ func (d *Draft) accountForTables(ctx context.Context, conn *pgx.Conn) (err error
 	d.nameLocalRoles()
 	for _, step := range []func(context.Context, *pgx.Conn, *survey) error{
 		d.askAboutUsers, d.planSalt, d.askAboutRestrictions, d.askAboutDoubts, d.askAboutGrants, d.askAboutUnknownColumns,
-		d.askAboutRowsBehindGrants, d.guardMappedLinks, d.applyDecisions, d.noteFormerMembers, d.noteUnconfirmed, d.noteNesting, d.noteExpiringPasswords,
+		d.askAboutKeys, d.askAboutRowsBehindGrants, d.guardMappedLinks, d.applyDecisions, d.noteFormerMembers, d.noteUnconfirmed, d.noteNesting, d.noteExpiringPasswords,
 	} {
 		if err := step(ctx, conn, d.survey); err != nil {
 			return err
@@ -78,6 +78,9 @@ func (d *Draft) applyDecisions(ctx context.Context, conn *pgx.Conn, v *survey) e
 			continue
 		}
 
+		if d.isAboutKeys(key) { // see mapAnsweredKeys
+			continue
+		}
 		if strings.HasPrefix(key, rowPrefix) {
 			if err := d.checkRowDecision(v, key, means); err != nil {
 				return err

@@ -181,6 +181,9 @@ func (d *Draft) complete(ctx context.Context, conn *pgx.Conn) (err error) {
 
 // planWithGuesses takes the steps of a plan, and guesses the rules that the given mapping lacks between them.
 func (d *Draft) planWithGuesses(ctx context.Context, conn *pgx.Conn) error {
+	if err := d.mapAnsweredKeys(ctx, conn); err != nil {
+		return err
+	}
 	if err := d.planTablesAsDecided(ctx, conn); err != nil {
 		return err
 	}

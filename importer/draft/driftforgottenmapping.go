@@ -111,7 +111,7 @@ func (d *Draft) mappedRules() (all []string) {
 	for _, shape := range schema.Tables {
 		if t := d.mappedTable(shape); t != nil {
 			all = append(all, d.mappedRulesOf(shape, t)...)
-		} else if d.Given.IsEmpty() || d.Given.TableName(shape) == "" {
+		} else if shape != schema.MappedAPIKeys && (d.Given.IsEmpty() || d.Given.TableName(shape) == "") {
 			all = append(all, d.ruleLine("", shape.Name, "unread"))
 		}
 	}

@@ -64,7 +64,7 @@ func (d *Draft) Plan(sessions bool) (all []PlannedTable) {
 			schema.UserGroups: schema.Groups,
 		}[shape]]
 		switch {
-		case d.Given.OmitsGroups(shape) && (t == nil || d.Exported):
+		case d.Given.OmitsGroups(shape) && (t == nil || d.Exported), shape == schema.MappedAPIKeys && t == nil:
 			continue
 		case t == nil && byDecision:
 			p.Source = "the decisions in the --mapping file"
@@ -82,6 +82,9 @@ func (d *Draft) Plan(sessions bool) (all []PlannedTable) {
 		default:
 			p.Source = t.Relation.Where()
 			p.Rows = d.Counts[t.Spec]
+			if shape == schema.MappedAPIKeys {
+				p.Rows = d.Counts[schema.APIKeys]
+			}
 			p.Missing = t.Missing
 			p.Used = slices.Concat(t.Columns, d.decidedColumns(t))
 			p.Used = append(p.Used, iam.Without(t.NamedColumns(), p.Used)...)

@@ -2,7 +2,6 @@ package export
 
 import (
 	"context"
-	"iter"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer/schema"
@@ -37,26 +36,6 @@ func (s *State) formerPosixRows(yield func([]any) bool) {
 	}
 }
 
-// writeFormerPosix compares all rows each time. The table is created with the first row.
 func (e *exporter) writeFormerPosix(ctx context.Context) error {
-	there, err := schema.HasColumn(ctx, e.tx.Conn(), schema.FormerPosixTarget.Name, "details")
-	if err != nil {
-		return err
-	}
-
-	if !there {
-		needed := false
-		e.change.now.formerPosixRows(func([]any) bool { needed = true; return false })
-
-		if !needed {
-			return nil
-		}
-		if _, err := e.tx.Exec(ctx, "CREATE TABLE keystone_former_posix (id uuid PRIMARY KEY, details text NOT NULL)"); err != nil {
-			return err
-		}
-	}
-
-	e.everyone = append(e.everyone, schema.FormerPosixTarget)
-	e.reports[schema.FormerPosixTarget] = &TableReport{Table: schema.FormerPosixTarget.Name}
-	return e.writeWhole(ctx, schema.FormerPosixTarget, func(c *change, _ *schema.Target) iter.Seq[[]any] { return c.now.formerPosixRows })
+	return e.writeIfNeeded(ctx, schema.FormerPosixTarget, "id uuid PRIMARY KEY, details text NOT NULL", e.change.now.formerPosixRows)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestEveryKindIsExported(t *testing.T) {
-	written := []*schema.Table{schema.FormerPosix, schema.Groups} // see wholeTables
+	written := []*schema.Table{schema.FormerPosix, schema.Groups, schema.APIKeys} // see wholeTables
 	for _, g := range groups {
 		if g.targets[0] == schema.SessionsTarget { // a session is valid only in the cluster that created it
 			continue

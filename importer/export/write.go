@@ -27,7 +27,7 @@ var groups = []group{
 }
 
 // wholeTables write the kinds whose rows are all compared each time.
-var wholeTables = []func(*exporter, context.Context) error{(*exporter).writeFormerPosix, (*exporter).writeGroups}
+var wholeTables = []func(*exporter, context.Context) error{(*exporter).writeFormerPosix, (*exporter).writeGroups, (*exporter).writeAPIKeys}
 
 // write brings all tables up to date. An empty table is filled directly by COPY. Otherwise the rows are copied to a temporary
 // table and compared, so that unchanged rows are not rewritten.
@@ -265,4 +265,28 @@ func ids(all iter.Seq[iam.ID]) iter.Seq[[]any] {
 			}
 		}
 	}
+}
+
+// writeIfNeeded compares all rows of a table each time. The table is created with the first row.
+func (e *exporter) writeIfNeeded(ctx context.Context, t *schema.Target, definition string, rows iter.Seq[[]any]) error {
+	there, err := schema.HasColumn(ctx, e.tx.Conn(), t.Name, "id")
+	if err != nil {
+		return err
+	}
+
+	if !there {
+		needed := false
+		rows(func([]any) bool { needed = true; return false })
+
+		if !needed {
+			return nil
+		}
+		if _, err := e.tx.Exec(ctx, "CREATE TABLE "+t.Name+" ("+definition+")"); err != nil {
+			return err
+		}
+	}
+
+	e.everyone = append(e.everyone, t)
+	e.reports[t] = &TableReport{Table: t.Name}
+	return e.writeWhole(ctx, t, func(*change, *schema.Target) iter.Seq[[]any] { return rows })
 }

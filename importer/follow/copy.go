@@ -184,7 +184,12 @@ func (y *syncer) missingRows(ctx context.Context, s *schema.Table) (missing []st
 		return nil, 0, &clusterError{err}
 	}
 
-	gone, err := y.read.WithoutRow(ctx, s, ids, y.source.Tables[s].Held())
+	held := y.source.Tables[s].Held()
+	if s == schema.APIKeys { // a row that says that its key has ended needs no brake, and is sent with the others
+		held = ""
+	}
+
+	gone, err := y.read.WithoutRow(ctx, s, ids, held)
 	if err != nil {
 		return nil, 0, err
 	}

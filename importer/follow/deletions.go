@@ -132,6 +132,9 @@ func (y *syncer) lossOf(ctx context.Context, s *schema.Table) (l loss, err error
 	isAllowed := y.allowsLoss(s, gone)
 	if y.admitDeletions(s, len(l.deleted)+len(l.delayed)+len(l.suspended)+l.waiting, imported) != nil {
 		l.tooMany = &MassDeletionError{Table: s.Name, Gone: gone, Imported: imported}
+		if s == schema.APIKeys { // holdBack lets their revocations pass
+			l.deleted = nil
+		}
 	}
 
 	deletesUnasked := !isAllowed && (y.wasEmptied(s) || (s == schema.Users && !y.o.DeleteMissing && !y.source.Exported))

@@ -89,7 +89,7 @@ func (y *syncer) holdBack(r *api.ImportRequest) (users, clients []string) {
 		case schema.Clients.Kind:
 			clients = append(clients, d.ID)
 		}
-		return d.Kind != schema.Tokens.Kind
+		return d.Kind != schema.Tokens.Kind && d.Kind != schema.APIKeys.Kind // keys have passed their own brake
 	})
 	switch {
 	case y.doubts[iam.SyncDoubtsEmptyTable] != nil, y.doubts[iam.SyncDoubtsUnreadable] != nil, y.source.HasIncompleteRows:

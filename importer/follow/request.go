@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer/schema"
 	"github.com/keystone-auth/keystone/importer/source"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // request collects rows into requests. A row whose name is taken is retried at the end, because a later row may free the name.
@@ -182,7 +183,7 @@ func (y *syncer) ship(ctx context.Context, b *source.Batch, onConflict string, h
 			continue // deleteHeld retries once the referring rows have been sent
 		}
 
-		if n.Outcome == api.ImportRefused {
+		if n.Outcome == api.ImportRefused || n.Rule == string(iam.RuleOwnerAwaited) {
 			y.seen.withdraw(news, source.RowID{Kind: n.Kind, ID: n.ID})
 			y.seen.noteRefused(source.RowID{Kind: n.Kind, ID: n.ID})
 		}

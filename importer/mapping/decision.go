@@ -21,6 +21,7 @@ const (
 	AnswerSeparateRoles = "separate_roles"
 	AnswerGroups        = "groups"
 	AnswerApp           = "authenticator_app"
+	AnswerKeys          = "api_keys"
 )
 
 // AnswerMeanings explains each answer to the person who chooses.
@@ -39,6 +40,7 @@ var AnswerMeanings = map[string]string{ //nolint:gosec // explanations, not pass
 	AnswerRoles:         "import as roles that count everywhere",
 	AnswerSeparateRoles: "import a role without scopes for each place, such as owner:team-7",
 	AnswerGroups:        "import as groups",
+	AnswerKeys:          "import as the API keys of services",
 	Ignored:             "leave it out",
 }
 

@@ -131,7 +131,7 @@ func (m Mapping) TableName(s *schema.Table) string {
 	if t := m.Tables[s.Name].Table; t != nil {
 		return *t
 	}
-	if m.OmitsGroups(s) {
+	if _, isListed := m.Tables[s.Name]; m.OmitsGroups(s) || (s == schema.MappedAPIKeys && !isListed) { // keys only on request
 		return ""
 	}
 	return s.Name

@@ -54,7 +54,7 @@ func (m Mapping) Text(profile []ProfileEntry) string {
 	m.writeTable(&w, schema.Users)
 
 	for _, shape := range schema.Tables {
-		if shape != schema.Users {
+		if shape != schema.Users && (shape != schema.MappedAPIKeys || m.TableName(shape) != "") {
 			m.writeTable(&w, shape)
 		}
 	}

@@ -30,6 +30,7 @@ var Kinds = []*Kind{
 		Beside: []*Target{BesideUsers, FactorsTarget},
 	},
 	{Table: Clients, Parts: []*Table{ClientScopes}, Beside: []*Target{BesideClients}},
+	{Table: APIKeys, Parts: []*Table{MappedAPIKeys}},
 	{Table: Tokens},
 }
 

@@ -170,7 +170,7 @@ var (
 	// Tables are the tables that a mapping can name.
 	Tables = []*Table{
 		Scopes, Roles, RoleScopes, Users, UserRoles, Apps, Identities, Clients, ClientScopes, Tokens,
-		MappedGroups, UserGroups,
+		MappedGroups, UserGroups, MappedAPIKeys,
 	}
 )
 

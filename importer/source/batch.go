@@ -19,6 +19,8 @@ type Batch struct {
 	Notes   []api.ImportNote
 	Size    int
 	Keys    map[string]RowKey // source keys, by kind and cluster ID; nil unless needed
+
+	keyLabels map[RowID]string // a request names the owner of an API key only by ID
 }
 
 // UpTo sets the position that the import will have reached once the batch is committed.
@@ -46,6 +48,13 @@ func (b *Batch) Add(r *Row, size int, twins map[string]string) {
 
 	if b.Keys != nil {
 		b.Keys[b.Kind+" "+r.Table.ClusterID(id)] = RowKey{r.Table.Spec, id}
+	}
+
+	if r.Table.Spec == schema.APIKeys {
+		if b.keyLabels == nil {
+			b.keyLabels = map[RowID]string{}
+		}
+		b.keyLabels[RowID{b.Kind, id}] = r.KeyLabel()
 	}
 
 	requestLists[r.Table.Spec].add(&b.Request, r)

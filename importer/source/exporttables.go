@@ -76,7 +76,7 @@ func (s *Database) exportTable(ctx context.Context, conn *pgx.Conn, near *Table,
 // listExportTables returns the OIDs of an export's tables that an import reads. It returns "" if the database is not an
 // export.
 func (s *Database) listExportTables(ctx context.Context, conn *pgx.Conn) (list string, err error) {
-	var names []string
+	names := []string{schema.APIKeysTarget.Name}
 	for _, shape := range schema.SendOrder {
 		k := shape.RowKind()
 		names = append(names, shape.Name)

@@ -136,7 +136,10 @@ func (s *Database) PlanSideTables(ctx context.Context, conn *pgx.Conn) error {
 	if err := s.planFactorOwners(ctx, conn); err != nil {
 		return err
 	}
-	return s.planExportTables(ctx, conn)
+	if err := s.planExportTables(ctx, conn); err != nil {
+		return err
+	}
+	return s.planAPIKeys(ctx, conn)
 }
 
 // PlanAdministrators decides whether the source's administrators become those of Keystone.

@@ -37,7 +37,7 @@ func ParsePosition(cursor string) (Position, error) {
 	if cursor == "" || cursor == Ended {
 		return Position{}, nil
 	}
-	if table == schema.GroupsTarget.Name || table == schema.FormerPosixTarget.Name {
+	if table == schema.GroupsTarget.Name || table == schema.FormerPosixTarget.Name || table == schema.APIKeys.Name {
 		return Position{Table: table}, nil // they are sent again as a whole; groups are not read in the order of ids
 	}
 	if s := schema.Find(table); !ok || s == nil || !s.OfRows() {
@@ -59,8 +59,9 @@ type Reader struct {
 	Divisible bool // a batch need not be committed atomically
 	Keyed     bool // batches record the source keys of all their rows
 
-	conn  *pgx.Conn
-	Names map[*schema.Table]map[string]string // of roles and scopes, by id
+	conn      *pgx.Conn
+	keysAhead keysAhead
+	Names     map[*schema.Table]map[string]string // of roles and scopes, by id
 }
 
 // Run sends the rows after the position in batches, followed by an end marker.
@@ -262,6 +263,10 @@ func (r *Reader) Page(ctx context.Context, t *Table, after string) (page []*Row,
 }
 
 func (r *Reader) rowsAfter(ctx context.Context, conn *pgx.Conn, t *Table, after string) ([]*Row, error) {
+	if t.Spec == schema.APIKeys {
+		return r.keysAfter(ctx, conn, t, after)
+	}
+
 	id := t.Column("id")
 	where, args := id+" IS NOT NULL", []any{pgx.QueryResultFormats{pgx.TextFormatCode}}
 	if after != "" {
@@ -305,6 +310,9 @@ func (r *Reader) Collect(ctx context.Context, conn *pgx.Conn, t *Table, sql stri
 
 // link completes a page of rows with their data from other tables, such as the names of their roles.
 func (r *Reader) link(ctx context.Context, conn *pgx.Conn, t *Table, page []*Row) error {
+	if t.Spec == schema.APIKeys {
+		return r.nameKeyOwners(ctx, conn, page)
+	}
 	if err := r.extend(ctx, conn, t, page); err != nil {
 		return err
 	}

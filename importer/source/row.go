@@ -26,7 +26,7 @@ type Row struct {
 
 	namedValues []string // in the order of Table.Named
 
-	ownName string                 // of a scope, role or group: see namesOf
+	ownName string                 // of a scope, role or group: see namesOf. For an API key, that of its owner
 	groups  []string               // of a user; nil where the mapping has none
 	ends    []api.ImportMembership // of a user's roles and groups
 	expires time.Time

@@ -3,6 +3,7 @@ package source
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/keystone-auth/keystone/client"
@@ -11,6 +12,10 @@ import (
 
 // label is the name by which people know a row. Reports leave email addresses out.
 func (r *Row) label() string {
+	if r.Table.Spec == schema.APIKeys {
+		return r.KeyLabel()
+	}
+
 	for _, field := range []string{"username", "client_id", "name"} {
 		if text, _ := r.Value(field); text != "" {
 			return strings.ToValidUTF8(fmt.Sprintf("%.100s", text), "?")
@@ -22,6 +27,8 @@ func (r *Row) label() string {
 // labels returns the names of the rows in the request, by their kind and their id in the cluster.
 func (b *Batch) labels() map[RowID]string {
 	labels := map[RowID]string{}
+	maps.Copy(labels, b.keyLabels)
+
 	for _, u := range b.Request.Users {
 		labels[RowID{schema.Users.Kind, u.ID}] = u.Username
 	}

@@ -281,6 +281,7 @@ var comparisons = map[*schema.Table]func(context.Context, *verifier, *source.Rea
 	schema.Groups:      verifyGroups,
 	schema.Users:       verifyUsers,
 	schema.Clients:     verifyClients,
+	schema.APIKeys:     verifyAPIKeys,
 }
 
 func (v *verifier) run(ctx context.Context, r *source.Reader) error {

@@ -19,6 +19,8 @@ const (
 	ImportGroup   ImportKind = 6
 	// ImportFormerPosix is a FormerPosix. Such a row is never deleted.
 	ImportFormerPosix ImportKind = 7
+	// ImportAPIKey is an APIKey; see ImportedKeyID.
+	ImportAPIKey ImportKind = 8
 )
 
 // ImportKinds are the names of the kinds.
@@ -30,6 +32,7 @@ var ImportKinds = [...]string{
 	ImportSession:     "session",
 	ImportGroup:       "group",
 	ImportFormerPosix: "former_posix",
+	ImportAPIKey:      "api_key",
 }
 
 // ImportFactorKinds are the names of second factors in exports and imports. Authenticator apps travel separately.

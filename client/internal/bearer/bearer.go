@@ -20,7 +20,8 @@ func Require(scopes []string, check Check) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-			if token = strings.TrimSpace(token); token == "" || !strings.EqualFold(scheme, "Bearer") {
+			isKnown := strings.EqualFold(scheme, "Bearer") || strings.EqualFold(scheme, "Token") // of imported API keys
+			if token = strings.TrimSpace(token); token == "" || !isKnown {
 				refuse(w, http.StatusUnauthorized, "Bearer")
 				return
 			}

@@ -76,7 +76,7 @@ DECLARE
     filled boolean;
 BEGIN
     FOREACH name IN ARRAY ARRAY['keystone_audit', 'keystone_settings', 'keystone_sessions', 'keystone_clients',
-            'keystone_scopes', 'keystone_roles', 'keystone_groups', 'keystone_former_posix', 'keystone_factors', 'keystone_users', 'keystone_export'] LOOP
+            'keystone_scopes', 'keystone_roles', 'keystone_groups', 'keystone_former_posix', 'keystone_api_keys', 'keystone_factors', 'keystone_users', 'keystone_export'] LOOP
         CONTINUE WHEN to_regclass(name) IS NULL;
         EXECUTE format('SELECT EXISTS (SELECT FROM %I)', name) INTO filled;
         IF filled AND current_setting('keystone.drop_rows', true) IS DISTINCT FROM 'yes' THEN

@@ -133,6 +133,11 @@ func (s *Service) ImportedRows(ctx context.Context, source string, kind iam.Impo
 	err = s.State.ReadLatest(ctx, func(r *store.Reader) error {
 		rows := r.ImportedRows(kind, after, importedAtOnce)
 		for i := range rows {
+			if kind == iam.ImportAPIKey { // the record of a key outlasts the key
+				if _, isLive := fsm.LiveImportedKey(access.Moment{State: r, Now: s.Login.Now()}, rows[i]); !isLive {
+					continue
+				}
+			}
 			if rows[i].Source == source {
 				records = append(records, rows[i])
 			}

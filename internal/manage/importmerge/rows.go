@@ -115,6 +115,10 @@ func readImport(r api.ImportRequest, now iam.Time) *incomingBatch {
 		}
 	}
 
+	for _, k := range r.APIKeys {
+		in.apiKey(k)
+	}
+
 	for _, s := range r.Sessions {
 		in.session(s)
 	}
@@ -311,7 +315,7 @@ func (in *incomingBatch) session(s api.ImportSession) {
 func (in *incomingBatch) deleted(d api.ImportDeleted) {
 	kind := slices.Index(iam.ImportKinds[:], d.Kind)
 	if kind < int(iam.ImportScope) {
-		in.refuse("row", d.ID, "kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\" or \"session\"")
+		in.refuse("row", d.ID, "kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\", \"api_key\" or \"session\"")
 		return
 	}
 	if id, ok := in.id(d.Kind, d.ID); ok {

@@ -65,6 +65,9 @@ func (s Service) Import(
 	in.addRefusedUsers(r.RefusedUsers)
 	in.nameFields(r)
 
+	if err := s.checkKeysAreImported(in); err != nil {
+		return answer, 0, err
+	}
 	if err := s.checkGroupIdentities(ctx, in); err != nil {
 		return answer, 0, err
 	}

@@ -124,7 +124,7 @@ func (s *Service) RevokeAPIKey(ctx context.Context, o fsm.Origin, owner iam.ID, 
 
 // keyRevocation is revocation for an API key. Anybody who has a key may revoke it, because they could also use it.
 func (s *Service) keyRevocation(ctx context.Context, raw string) (fsm.Command, error) {
-	digest := secret.DigestOf(raw)
+	digest := secret.DigestOfAPIKey([]byte(raw))
 	k, known, err := state.Find(ctx, s.State, func(r *store.Reader) (iam.APIKey, bool) { return r.APIKeyByDigest(digest[:]) })
 	if err != nil || !known {
 		return nil, err

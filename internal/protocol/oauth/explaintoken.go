@@ -3,7 +3,6 @@ package oauth
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -69,7 +68,7 @@ func (s *Service) ExplainToken(ctx context.Context, pasted, clientID string) (ou
 // pastedToken removes what people copy together with a token: the header's name and scheme, quotes and line breaks.
 func pastedToken(text string) string {
 	words := strings.Fields(strings.Trim(text, " \t\r\n\"'\ufeff"))
-	for len(words) > 1 && slices.Contains([]string{"authorization:", "bearer", "dpop"}, strings.ToLower(words[0])) {
+	for len(words) > 1 && slices.Contains([]string{"authorization:", "bearer", "dpop", "token"}, strings.ToLower(words[0])) {
 		words = words[1:]
 	}
 	return strings.Join(words, "")
@@ -135,10 +134,10 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 
 func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 	const createKey = "Create a new API key."
-	digest := sha256.Sum256([]byte(raw))
+	digest := secret.DigestOfAPIKey([]byte(raw))
 	k, exists := m.State.APIKeyByDigest(digest[:])
 	switch {
-	case !secret.IsAPIKey(raw):
+	case !exists && !secret.IsAPIKey(raw):
 		return tokenVerdict{string(token.Malformed), "This looks like an API key, but its checksum is wrong.", "Copy the whole key again."}
 	case !exists:
 		return tokenVerdict{"unknown_api_key", "This cluster has no such API key. It was revoked, has expired, or belongs to another cluster.", createKey}

@@ -181,7 +181,7 @@ func (s *Service) hasEffect(revocation fsm.Command) bool {
 
 // revocation returns the command that takes the token back, or nil when there is nothing to do.
 func (s *Service) revocation(ctx context.Context, c Caller, raw string, origin fsm.Origin) (fsm.Command, error) {
-	if secret.IsAPIKey(raw) {
+	if secret.IsAPIKey(raw) || s.View.HasAPIKey([]byte(raw)) {
 		return s.keyRevocation(ctx, raw)
 	}
 	if refresh, err := token.ParseRefreshToken(raw); err == nil {

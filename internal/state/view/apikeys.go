@@ -1,7 +1,6 @@
 package view
 
 import (
-	"crypto/sha256"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -37,7 +36,7 @@ func newKnownKeys() knownKeys { return newConcurrentMap[secret.Digest, *knownKey
 // recallKey returns a cached API key that is still valid, and notes its use. It returns nil for all other keys.
 func (v *View) recallKey(raw []byte, now iam.Time) *knownKey {
 	m := v.memory.Load()
-	k, _ := m.apiKeys.Load(sha256.Sum256(raw))
+	k, _ := m.apiKeys.Load(secret.DigestOfAPIKey(raw))
 	if k == nil || k.stamp != m.rights.stamp(k.slot) {
 		return nil
 	}
@@ -50,7 +49,7 @@ func (v *View) aliveKey(raw []byte, now iam.Time) *knownKey {
 		return k
 	}
 
-	m, digest := v.memory.Load(), secret.Digest(sha256.Sum256(raw))
+	m, digest := v.memory.Load(), secret.DigestOfAPIKey(raw)
 	k := m.assessKey(digest, now)
 	if k == nil {
 		m.apiKeys.Delete(digest)
@@ -63,6 +62,16 @@ func (v *View) aliveKey(raw []byte, now iam.Time) *knownKey {
 
 	m.apiKeys.Store(digest, k)
 	return v.useKey(k, now)
+}
+
+// HasAPIKey tells whether a text is a stored API key, even one that does not work. It does not count as a use.
+func (v *View) HasAPIKey(raw []byte) bool {
+	if !secret.MayBeAPIKey(raw) {
+		return false
+	}
+
+	row, found := v.memory.Load().storedKey(secret.DigestOfAPIKey(raw))
+	return found && row.Type() == iam.TypeAPIKey
 }
 
 // useKey notes the use of a key, and returns the key. It returns nil if the key has expired.

@@ -1,8 +1,6 @@
 package view
 
 import (
-	"crypto/sha256"
-
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -50,8 +48,8 @@ func (v *View) ExamineChecked(reader *iam.Client, raw []byte, now iam.Time) Find
 }
 
 func (v *View) examine(m *memory, reader *iam.Client, raw []byte, now iam.Time) Finding {
-	if secret.LooksLikeAPIKey(raw) {
-		k := m.assessKey(sha256.Sum256(raw), now)
+	if secret.LooksLikeAPIKey(raw) || v.HasAPIKey(raw) {
+		k := m.assessKey(secret.DigestOfAPIKey(raw), now)
 		if k == nil {
 			return Finding{Stage: StageKey}
 		}

@@ -22,7 +22,7 @@ func (v *View) Introspect(dst, raw []byte, now iam.Time) []byte {
 // IntrospectFor is Introspect for a client. A token is reported inactive if it is for another audience, or if the client does not admit its
 // user. A nil reader skips these checks.
 func (v *View) IntrospectFor(reader *iam.Client, dst, raw []byte, now iam.Time) []byte {
-	if secret.LooksLikeAPIKey(raw) {
+	if secret.MayBeAPIKey(raw) {
 		return v.appendKeyAnswer(dst, reader, v.aliveKey(raw, now), now)
 	}
 	var s sighting
@@ -36,9 +36,9 @@ func (v *View) IntrospectFor(reader *iam.Client, dst, raw []byte, now iam.Time) 
 }
 
 // IntrospectKnown is IntrospectFor for a caller that must not wait. It returns dst and false unless the node knows the token, which
-// then is genuine, and so consists of nothing but base64url and dots.
+// then is genuine.
 func (v *View) IntrospectKnown(reader *iam.Client, dst, raw []byte, now iam.Time) (_ []byte, known bool) {
-	if secret.LooksLikeAPIKey(raw) {
+	if secret.MayBeAPIKey(raw) {
 		return v.appendKnownKeyAnswer(dst, reader, v.recallKey(raw, now), now)
 	}
 	var s sighting
@@ -59,7 +59,7 @@ func (v *View) IntrospectKnown(reader *iam.Client, dst, raw []byte, now iam.Time
 // VerifyKnown is Verify for a caller that must not wait. It returns nil unless the node knows the token and it is alive. A foreign token
 // names audiences, and Keystone is none of them.
 func (v *View) VerifyKnown(raw []byte, now iam.Time) (_ *token.Claims, foreign bool) {
-	if secret.LooksLikeAPIKey(raw) {
+	if secret.MayBeAPIKey(raw) {
 		k := v.recallKey(raw, now)
 		return k.claims(), k != nil && !k.about.common
 	}
@@ -100,7 +100,7 @@ func (v *View) concerns(reader *iam.Client, t *remembered) bool {
 // still holds. raw is not kept. The claims are shared and must not be changed. The error is an *iam.Error with code InvalidToken, or Damage.
 func (v *View) Verify(raw []byte, now iam.Time) (*token.Claims, error) {
 	var s sighting
-	if secret.LooksLikeAPIKey(raw) {
+	if secret.MayBeAPIKey(raw) {
 		if k := v.aliveKey(raw, now); k != nil {
 			return k.claims(), nil
 		}
@@ -148,7 +148,7 @@ func (m *memory) over(t *remembered, now iam.Time) bool {
 // Unheard tells whether the token names a signing key that this node does not know. The key may have been made on another
 // node a moment ago: whoever would refuse the token for it catches up first.
 func (v *View) Unheard(raw []byte) bool {
-	if secret.LooksLikeAPIKey(raw) {
+	if secret.MayBeAPIKey(raw) { // any text may be an imported key, so only our own are worth the wait
 		return secret.IsAPIKey(string(raw)) // even if it is stored by now: it may have arrived since it was refused
 	}
 	m := v.memory.Load()

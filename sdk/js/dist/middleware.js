@@ -16,7 +16,7 @@ export function requireToken(tokens, ...scopes) {
     const wanted = scopes.flatMap((scope) => scope.split(" ")).filter(Boolean);
     return async (request, response, next) => {
         const header = request.headers.authorization ?? "";
-        const token = /^Bearer /i.test(header) && header.slice("Bearer ".length).trimStart();
+        const token = /^(?:Bearer|Token) +(.*)/i.exec(header)?.[1]; // imported API keys may come with Token
         if (!token)
             return refuse(response, 401, { "WWW-Authenticate": "Bearer" });
         let claims;

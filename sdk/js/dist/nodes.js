@@ -1,6 +1,6 @@
 import { RefusedError, UnavailableError } from "./errors.js";
 import { Connections } from "./request.js";
-export const tokenForm = /^[\w.~+/=-]{1,8192}$/; // RFC 6750 §2.1
+export const tokenForm = /^[!#-[\]-~]{1,8192}$/; // wider than RFC 6750 §2.1, for imported API keys
 export const pauseAfterAllFailed = 250; // milliseconds
 // Nodes are the connections to a cluster, and the node whose turn it is.
 export class Nodes {

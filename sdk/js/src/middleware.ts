@@ -34,7 +34,7 @@ export function requireToken(tokens: TokenChecker, ...scopes: string[]): Middlew
 	const wanted = scopes.flatMap((scope) => scope.split(" ")).filter(Boolean);
 	return async (request, response, next) => {
 		const header = request.headers.authorization ?? "";
-		const token = /^Bearer /i.test(header) && header.slice("Bearer ".length).trimStart();
+		const token = /^(?:Bearer|Token) +(.*)/i.exec(header)?.[1]; // imported API keys may come with Token
 		if (!token) return refuse(response, 401, { "WWW-Authenticate": "Bearer" });
 		let claims: TokenClaims;
 		try {

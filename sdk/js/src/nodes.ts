@@ -16,7 +16,7 @@ export interface ClientOptions {
 	timeout?: number;
 }
 
-export const tokenForm = /^[\w.~+/=-]{1,8192}$/; // RFC 6750 §2.1
+export const tokenForm = /^[!#-[\]-~]{1,8192}$/; // wider than RFC 6750 §2.1, for imported API keys
 export const pauseAfterAllFailed = 250; // milliseconds
 
 // Nodes are the connections to a cluster, and the node whose turn it is.

@@ -9,7 +9,7 @@ from typing import Any
 
 from ._errors import InvalidTokenError
 
-_TOKEN_FORM = re.compile(r"[A-Za-z0-9._~+/=-]{1,8192}")  # RFC 6750 §2.1
+_TOKEN_FORM = re.compile(r"[!#-\[\]-~]{1,8192}")  # wider than RFC 6750 §2.1, for imported API keys
 
 
 class Claims(Mapping[str, Any]):

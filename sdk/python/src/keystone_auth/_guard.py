@@ -102,7 +102,7 @@ def _any_of(option: str, names: Names | None) -> frozenset[str] | None:
 def _bearer_token(authorization: str) -> str:
     scheme, _, token = authorization.partition(" ")
     token = token.strip()
-    if not token or scheme.lower() != "bearer":
+    if not token or scheme.lower() not in ("bearer", "token"):  # imported API keys may come with Token
         raise Refusal(401, {"WWW-Authenticate": "Bearer"})
     return token
 

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 
 /** Sends requests in the name of the service's own client. */
 interface Credentials {
-  /** The form of a bearer token (RFC 6750, section 2.1). */
-  Pattern TOKEN_FORM = Pattern.compile("[\\w.~+/=-]{1,8192}");
+  /** The form of a token. It is wider than RFC 6750, section 2.1, for imported API keys. */
+  Pattern TOKEN_FORM = Pattern.compile("[!#-\\[\\]-~]{1,8192}");
 
   /** Sends a request that is addressed to the node with this URL. */
   Answer send(String url, HttpRequest.Builder request, Deadline deadline)

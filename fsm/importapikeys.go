@@ -1,0 +1,238 @@
+package fsm
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// An imported API key is an ordinary key, with a record under iam.ImportedKeyID. The record is never deleted, so a key
+// that has ended does not return. Nobody can edit a key in Keystone, so its fields simply follow the source.
+
+func (c *ImportBatch) needsVersion() uint64 {
+	if c.HasAPIKeys() {
+		return uint64(iam.KeysAreImported)
+	}
+	return 0
+}
+
+// HasAPIKeys tells whether the batch brings or revokes an API key.
+func (c *ImportBatch) HasAPIKeys() bool {
+	isKey := func(key ImportedKey) bool { return key.Kind == iam.ImportAPIKey }
+	return len(c.APIKeys) > 0 || slices.ContainsFunc(c.Deleted, isKey)
+}
+
+func idOfImportedKey(k iam.APIKey) iam.ID { return iam.ImportedKeyID(k.Digest) }
+
+func checkImportedAPIKey(k iam.APIKey) error {
+	switch {
+	case k.ID.IsZero() || len(k.Digest) != sha256.Size || k.Type() != iam.TypeAPIKey:
+		return iam.Invalid("key_hash", "must be a SHA-256 hash")
+	case k.Service != k.Owner.IsZero() || (k.Service && k.ClientID == ""):
+		return iam.Invalid("user_id", "or client_id must name the key's owner, but not both")
+	case k.ClientID == "":
+		return iam.Invalid("application", "is missing. A user's key needs the client_id of an application or API")
+	}
+
+	if err := iam.CheckText("application", k.ClientID, 255); err != nil {
+		return err
+	}
+	return k.Check()
+}
+
+// LiveImportedKey returns the API key of an import's record, unless the key has ended.
+func LiveImportedKey(m access.Moment, rec iam.Imported) (iam.APIKey, bool) {
+	k, exists := m.State.APIKey(rec.Here)
+	return k, exists && !access.APIKeyEnded(m, k)
+}
+
+// MergeImportedKey returns the stored key old with the fields of its row. The owner is zero if it does not exist.
+func MergeImportedKey(r *store.Reader, old, row iam.APIKey) iam.APIKey {
+	k := old
+	k.Owner, k.Service, k.ClientID, k.Name = row.Owner, row.Service, row.ClientID, row.Name
+	if k.Service {
+		client, _ := r.ClientByClientID(k.ClientID)
+		k.Owner = client.ID
+	} else if _, isImported := r.Imported(iam.ImportUser, k.Owner); !isImported || !r.HasUser(k.Owner) {
+		k.Owner = iam.ID{} // whoever can write to the source must not get a key to an account that was created here
+	}
+
+	longest, _ := iam.APIKeyLifetime(iam.MaxAPIKeyDays)
+	k.ExpiresAt = k.CreatedAt.Add(longest)
+	if row.ExpiresAt != 0 {
+		k.ExpiresAt = min(k.ExpiresAt, row.ExpiresAt)
+	}
+
+	k.Scope = row.Scope
+	if slices.Contains(row.Scope, iam.AllScopes) {
+		k.Scope = slices.Concat(old.Scope, scopesOfKeyOwner(r, k))
+	}
+
+	k.Scope = slices.Compact(slices.Sorted(slices.Values(k.Scope)))
+	return k
+}
+
+func scopesOfKeyOwner(r *store.Reader, k iam.APIKey) (names []string) {
+	if k.Service {
+		client, _ := r.Client(k.Owner)
+		names = r.ScopeNames(client.Scopes)
+	} else if u, exists := r.User(k.Owner); exists {
+		subject := access.Resolve(r, u)
+		names = subject.Scopes()
+	}
+	return access.Filter(names, func(scope string) bool { return !iam.OpensKeystone(scope) })
+}
+
+// KeyAwaitsOwner tells whether the owner of a key from MergeImportedKey is disabled, or is a user whom no import has
+// brought. The owner's own row explains that, so the key is skipped, and not refused.
+func KeyAwaitsOwner(r *store.Reader, k iam.APIKey) bool {
+	if k.Service {
+		client, exists := r.Client(k.Owner)
+		return exists && !client.Active
+	}
+
+	u, _ := r.User(k.Owner)
+	return !u.Active
+}
+
+// apiKey imports an API key.
+func (b *importing) apiKey(row iam.APIKey) {
+	id, moment := idOfImportedKey(row), momentOf(b.tx, b.m)
+	rec, known := b.tx.Imported(iam.ImportAPIKey, id)
+	old, isLive := LiveImportedKey(moment, rec)
+	if known && !isLive {
+		b.skipAPIKey(id, "", "the key is skipped, because it has expired or was revoked in Keystone")
+		return
+	}
+	if !known {
+		old = iam.APIKey{ID: row.ID, Digest: row.Digest, CreatedAt: b.m.At}
+	}
+
+	k := MergeImportedKey(&b.tx.Reader, old, row)
+	k.LastUsed = max(k.LastUsed, min(row.LastUsed, b.m.At))
+	holder, isTaken := b.tx.APIKeyByDigest(k.Digest)
+	_, hasSameID := b.tx.APIKey(k.ID)
+	isOfOtherImport := known && rec.Source != b.batch.Source
+
+	switch isMoved := k.Owner != old.Owner || k.ClientID != old.ClientID; {
+	case (!known && (isTaken || hasSameID)) || (isOfOtherImport && holder.Owner != k.Owner):
+		b.refuseByRule(iam.ImportAPIKey, id, iam.RuleTaken, "key_hash", "Keystone already has this key from elsewhere")
+		return
+	case len(k.Scope) > iam.MaxAPIKeyScopes:
+		b.refuse(iam.ImportAPIKey, id, "scopes", fmt.Sprintf("must have at most %d entries", iam.MaxAPIKeyScopes))
+		return
+	case known && !isMoved:
+	case b.admitsAPIKey(id, old, k):
+		k.Index = b.m.Index
+	default:
+		if known && k.Owner != old.Owner { // the source has taken it from its owner
+			b.revokeAPIKey(old)
+		}
+		return
+	}
+
+	b.remember(iam.Imported{Kind: iam.ImportAPIKey, ID: id, Here: k.ID})
+	b.noteScopesOfKey(k)
+	b.done(iam.ImportAPIKey, id, b.putAPIKey(old, k, known))
+}
+
+func (b *importing) skipAPIKey(id iam.ID, rule iam.Rule, reason string) {
+	b.noteRule(rule, "key_hash", reason)
+	b.done(iam.ImportAPIKey, id, iam.ImportUnchanged)
+}
+
+// admitsAPIKey checks a key that is new for its owner or its application. If it returns false, the row has its outcome.
+func (b *importing) admitsAPIKey(id iam.ID, old, k iam.APIKey) bool {
+	moment := momentOf(b.tx, b.m)
+	user, _ := b.tx.User(k.Owner)
+	client, _ := b.tx.Client(k.Owner)
+	isLockedDown := !user.Hold.SourceMayDelete() || !client.Hold.SourceMayDelete()
+	isNew := old.Owner.IsZero()
+
+	switch {
+	case isLockedDown: // the key may be the intruder's, so it must not arrive after the lock-down either
+		b.remember(iam.Imported{Kind: iam.ImportAPIKey, ID: id, Here: k.ID})
+		b.skipAPIKey(id, "", "the key is skipped for good, because its owner is locked down")
+	case k.Owner.IsZero() && b.batch.Rehearsal && isNew: // a dry run has not stored the owner
+		b.done(iam.ImportAPIKey, id, iam.ImportCreated)
+	case KeyAwaitsOwner(&b.tx.Reader, k):
+		b.skipAPIKey(id, iam.RuleOwnerAwaited, "the key is skipped, because its owner is disabled, deleted or not imported")
+	case k.Owner.IsZero():
+		b.refuseByRule(iam.ImportAPIKey, id, iam.RuleUnknown("client"), "client_id", "names no client. Create the client first")
+	case k.ExpiresAt <= b.m.At:
+		b.skipAPIKey(id, "", "the key is skipped, because it has expired")
+	case !isNew && access.APIKeySuspended(&b.tx.Reader, old):
+		b.refuse(iam.ImportAPIKey, id, "key_hash", "the key is suspended after a restore. Resume it first")
+	case k.Owner != old.Owner && len(access.APIKeysOf(moment, k.Owner)) >= iam.MaxAPIKeys:
+		b.refuse(iam.ImportAPIKey, id, "key_hash", fmt.Sprintf("the key's owner already has %d API keys", iam.MaxAPIKeys))
+	default:
+		refusal, isRefused := errors.AsType[*iam.Error](access.AdmitAPIKey(moment, k))
+		if isRefused && len(refusal.Fields) > 0 {
+			b.refuse(iam.ImportAPIKey, id, refusal.Fields[0].Field, refusal.Fields[0].Message)
+		} else if isRefused {
+			b.refuse(iam.ImportAPIKey, id, "key_hash", strings.TrimSuffix(refusal.Message, "."))
+		}
+		return !isRefused
+	}
+	return false
+}
+
+// noteScopesOfKey warns of scopes that have no effect. They are stored, because each use of a key checks its scopes.
+func (b *importing) noteScopesOfKey(k iam.APIKey) {
+	if len(k.Scope) == 0 {
+		return
+	}
+	if lacked := iam.Without(k.Scope, access.Filter(k.Scope, access.HoldsForAPIKey(&b.tx.Reader, k))); len(lacked) > 0 {
+		b.noteRule(iam.RuleUnknown("scope"), "scopes", "the key grants "+listLosses(lacked)+" only while its owner has that scope")
+	}
+}
+
+func (b *importing) putAPIKey(old, k iam.APIKey, exists bool) (outcome string) {
+	old.LastUsed = k.LastUsed // a use alone is no change
+	outcome = outcomeOf(exists, bytes.Equal(store.Encode(&old), store.Encode(&k)))
+	details := append([]string{k.ID.String()}, difference(old.Scope, k.Scope, func(s string) string { return s })...)
+
+	switch outcome {
+	case iam.ImportUnchanged:
+		return outcome
+	case iam.ImportUpdated:
+		b.tx.DeleteAPIKey(old.ID) // only a deletion makes the nodes forget their answers about a key
+		b.out.Revoked = true
+		granted(b.tx, b.m, "api_key.updated", ownerInAudit(k), details)
+	default:
+		granted(b.tx, b.m, "api_key.created", ownerInAudit(k), details)
+	}
+
+	if k.Owner != old.Owner {
+		removeEndedAPIKeys(b.tx, b.m, k.Owner)
+	}
+
+	b.tx.PutAPIKey(k)
+	return outcome
+}
+
+// deleteAPIKey revokes a key that its source has deleted, blocked or ended.
+func (b *importing) deleteAPIKey(id iam.ID) {
+	rec, _ := b.known(iam.ImportAPIKey, id)
+	k, isLive := LiveImportedKey(trustedMoment(b.tx, b.m), rec)
+	if !isLive {
+		b.done(iam.ImportAPIKey, id, iam.ImportUnchanged)
+		return
+	}
+
+	b.revokeAPIKey(k)
+	b.done(iam.ImportAPIKey, id, iam.ImportDeleted)
+}
+
+func (b *importing) revokeAPIKey(k iam.APIKey) {
+	b.tx.DeleteAPIKey(k.ID)
+	b.out.Revoked = true
+	granted(b.tx, b.m, "api_key.revoked", ownerInAudit(k), []string{k.ID.String()})
+}

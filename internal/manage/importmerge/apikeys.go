@@ -1,0 +1,66 @@
+package importmerge
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// APIKeyOf converts the row of an API key. It leaves out the scopes that no key can have, and notes that. An invalid hash
+// or owner gives a key that the command refuses.
+func APIKeyOf(row api.ImportAPIKey) (k iam.APIKey, notes []iam.FieldError) {
+	name, _ := iam.TidyText(strings.Join(strings.Fields(row.Name), " "), 100)
+	k = iam.APIKey{
+		ID:        iam.NewID(), // applications see it, so it must tell nothing about a weak secret
+		Service:   row.ClientID != "",
+		ClientID:  cmp.Or(row.ClientID, row.Application),
+		Name:      name,
+		ExpiresAt: iam.TimeOf(row.ExpiresAt),
+		LastUsed:  iam.TimeOf(row.LastUsed),
+	}
+
+	k.Owner, _ = iam.ParseID(row.UserID)
+	k.Digest, _ = hex.DecodeString(row.KeyHash)
+	if k.Check() != nil {
+		k.Name = "Imported key"
+	}
+	if !row.ExpiresAt.IsZero() {
+		k.ExpiresAt = max(k.ExpiresAt, 1) // 0 would mean no end
+	}
+
+	k.Scope = slices.DeleteFunc(slices.Clone(row.Scopes), func(scope string) bool {
+		return iam.APIKey{Name: k.Name, Scope: []string{scope}}.Check() != nil
+	})
+	if len(k.Scope) < len(row.Scopes) {
+		notes = append(notes, iam.FieldError{
+			Field:   "scopes",
+			Message: "a scope was left out, because its name is not valid or it opens Keystone's own API",
+		})
+	}
+	return k, notes
+}
+
+func (in *incomingBatch) apiKey(row api.ImportAPIKey) {
+	k, notes := APIKeyOf(row)
+	if len(row.KeyHash) != hex.EncodedLen(sha256.Size) || len(k.Digest) != sha256.Size { // it may be a plain key
+		in.refuse(iam.ImportAPIKey.String(), "", "key_hash", "must be a SHA-256 hash in hexadecimal")
+		return
+	}
+
+	in.noteKept(iam.ImportAPIKey, iam.ImportedKeyID(k.Digest), notes)
+	in.batch.APIKeys = append(in.batch.APIKeys, k)
+}
+
+// checkKeysAreImported refuses API keys during a rolling upgrade, because older nodes would not accept them.
+func (s Service) checkKeysAreImported(in *incomingBatch) error {
+	if in.batch.HasAPIKeys() && !s.State.CommandVersion().Has(iam.KeysAreImported) {
+		return iam.Errorf(iam.Conflict, "API keys can be imported only after all nodes have been upgraded. "+
+			"Finish the upgrade, and run the import again.")
+	}
+	return nil
+}
