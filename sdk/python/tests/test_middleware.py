@@ -67,6 +67,7 @@ def test_statuses(cluster, run, serve, code):
     reader = cluster.client("--scope", "read:orders")
     key = json.loads(cluster.run("api-key", "create", "Key", "--client", reader.id, "--scope", "read:orders", "--json"))
     assert call(app, token) == call(app, token, scheme="bearer") == call(app, key["key"]) == 200
+    assert call(app, key["key"], scheme="Token") == call(app, "42|" + key["key"]) == 200
     assert call(app) == call(app, token, scheme="Basic") == "401 Bearer"
     assert call(app, token[:-8] + "AAAAAAAA") == call(app, clerk.token(dpop_proof(cluster))) == INVALID
     assert call(app, cluster.client().token()) == '403 Bearer error="insufficient_scope", scope="read:orders"'

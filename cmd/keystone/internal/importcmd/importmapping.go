@@ -175,13 +175,16 @@ func listQuestions(out io.Writer, path string, questions []draft.Question) error
 	return fmt.Errorf("nothing was imported, because %s open. %s", plural.Count(len(questions), "question is", "questions are"), advice)
 }
 
+// isPattern tells whether a choice only shows the form of an answer, as [CLIENT_ID] does.
+func isPattern(c draft.Choice) bool { return strings.HasPrefix(c.Answer, "[") }
+
 // askQuestion asks until it gets a valid answer. There is no default, so that pressing Enter can't change anybody's
 // access.
 func askQuestion(ctx context.Context, in *bufio.Reader, out io.Writer, q draft.Question) (mapping.Decision, error) {
 	cli.PrintWrapped(out, "", q.Key+": "+q.Text)
 	for i, c := range q.Choices {
 		bullet := fmt.Sprintf("  %d. ", i+1)
-		if q.TakesValues {
+		if q.TakesValues || isPattern(c) {
 			bullet = "  "
 		}
 		cli.PrintWrapped(out, bullet, c.Answer+": "+c.Meaning)
@@ -199,7 +202,7 @@ func askQuestion(ctx context.Context, in *bufio.Reader, out io.Writer, q draft.Q
 		}
 
 		// A bare number could be meant as one of the values.
-		if n, err := strconv.Atoi(text); err == nil && n >= 1 && n <= len(q.Choices) && !q.TakesValues {
+		if n, err := strconv.Atoi(text); err == nil && n >= 1 && n <= len(q.Choices) && !q.TakesValues && !isPattern(q.Choices[n-1]) {
 			text = q.Choices[n-1].Answer
 		}
 		if answer, err := mapping.ParseDecision(text); err == nil {
