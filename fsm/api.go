@@ -22,6 +22,10 @@ func checkAPIAudiences(tx *store.Tx, old, next iam.Client) error {
 }
 
 func (c *ImportBatch) needsVersion() (version uint64) {
+	if c.HasAPIKeys() {
+		version = uint64(iam.KeysAreImported)
+	}
+
 	for i := range c.Clients {
 		version = max(version, versionOfAPI(&c.Clients[i].Client))
 	}

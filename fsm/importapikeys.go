@@ -16,13 +16,6 @@ import (
 // An imported API key is an ordinary key, with a record under iam.ImportedKeyID. The record is never deleted, so a key
 // that has ended does not return. Nobody can edit a key in Keystone, so its fields simply follow the source.
 
-func (c *ImportBatch) needsVersion() uint64 {
-	if c.HasAPIKeys() {
-		return uint64(iam.KeysAreImported)
-	}
-	return 0
-}
-
 // HasAPIKeys tells whether the batch brings or revokes an API key.
 func (c *ImportBatch) HasAPIKeys() bool {
 	isKey := func(key ImportedKey) bool { return key.Kind == iam.ImportAPIKey }
