@@ -118,6 +118,8 @@ type ClientDetails struct {
 
 	// The paths that people can open without signing in, if the client is a website behind a proxy.
 	OpenPaths []string `json:"open_paths,omitempty"`
+	// The scope that each method and path of an API needs, such as "GET /trades=read:trades".
+	Routes []string `json:"routes,omitempty"`
 
 	// Whether services that use this client may cache introspection results. Keystone then confirms a revocation only after these caches
 	// are updated.

@@ -3,7 +3,7 @@ package api
 // ProxyOptions are the options for writing the configuration of a reverse proxy. Only the kind of proxy is required.
 type ProxyOptions struct {
 	Proxy   string   // nginx, caddy, traefik or envoy
-	Clients []string // client_ids of the websites to protect
+	Clients []string // client_ids of the websites and APIs to protect; an API can be ID=HOST/PATH
 	// Upstreams say where the websites listen: URL for all of them, or WEBSITE=URL with a client_id, a host, or a host and path.
 	Upstreams    []string
 	WebsitesOnly bool     // leaves out Keystone's own host

@@ -41,9 +41,13 @@ type ClientOptions struct {
 	// Whether the client's redirect and logout URIs may use http:// with any host. Anybody who can read that traffic can sign in as the
 	// client's users.
 	AllowInsecureRedirects Patch[bool] `json:"allow_insecure_redirects,omitzero"`
-	// The paths that people can open without signing in, if the client is a website behind a proxy. Requests to these paths get no identity
+	// The paths that people can open without signing in, if the client is a website or API behind a proxy. Requests to these paths get no identity
 	// headers. A path that ends with a slash includes everything below it.
 	OpenPaths Patch[[]string] `json:"open_paths,omitzero"`
+	// For an API behind a gateway: the scope that each method and path needs, such as "GET /trades=read:trades". A route
+	// covers everything below its path, and the longest path wins. Leave out "=SCOPE" to accept any token for the API.
+	// If the API has routes, a request that matches none is refused.
+	Routes Patch[[]string] `json:"routes,omitzero"`
 	// Whether the client's redirect and logout URIs may end with /*, which matches all pages below that path. Each of these pages can then
 	// receive authorization codes.
 	AllowWildcardRedirects Patch[bool] `json:"allow_wildcard_redirects,omitzero"`

@@ -294,6 +294,7 @@ func grantedAccess(tx *store.Tx, m Meta, was, is iam.Client) {
 	granted(tx, m, "client.sudo_group_changed", is.ClientID, difference(was.SudoGroups(), is.SudoGroups(), groupName(tx)))
 	granted(tx, m, "client.workload_changed", is.ClientID, difference(was.Workload.Identity(), is.Workload.Identity(), func(part string) string { return part }))
 	granted(tx, m, "client.open_paths_changed", is.ClientID, difference(was.OpenPaths, is.OpenPaths, func(path string) string { return path }))
+	granted(tx, m, "client.routes_changed", is.ClientID, difference(was.RouteTexts(), is.RouteTexts(), func(route string) string { return route }))
 	granted(tx, m, "client.cache_lease_changed", is.ClientID, marked("cache_lease", was.CacheLease, is.CacheLease))
 	granted(tx, m, "client.keep_sessions_changed", is.ClientID, marked("keep_sessions", was.KeepSessions, is.KeepSessions))
 	grantedKeycloakOptions(tx, m, was, is)

@@ -67,6 +67,7 @@ var (
 		clientAdmitDetail: func(to, from *iam.Client) {
 			to.AdmittedRoles, to.AdmittedGroups = from.AdmittedRoles, from.AdmittedGroups
 		},
+		func(to, from *iam.Client) { to.Routes = from.Routes },
 	}
 )
 

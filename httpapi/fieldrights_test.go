@@ -166,7 +166,9 @@ func TestAuditedFields(t *testing.T) {
 	get[api.Client](s, patch("/admin/clients/shop", `{"cache_lease":true}`).as(s.admin.AccessToken))
 	get[api.Client](s, post("/admin/clients", `{"client_id":"nas","name":"NAS","protocol":"ldap","passwords":"device","linux":true,"sudo_group":"Sales"}`).as(s.admin.AccessToken))
 	get[api.Client](s, post("/admin/clients", `{"client_id":"wifi","name":"Wi-Fi","protocol":"radius","allowed_ips":["192.0.2.0/24"],"radius":{"attributes":[{"vlan":20}]}}`).as(s.admin.AccessToken))
+	s.makeClient(`{"client_id":"fx","name":"FX","protocol":"api","audiences":["https://fx.test"],"routes":["* /"]}`)
 	log := s.do(s.operator, call{method: "GET", path: v1 + "/admin/audit?target=shop&per_page=100"}).body
+	log += s.do(s.operator, call{method: "GET", path: v1 + "/admin/audit?target=fx"}).body
 	log += s.do(s.operator, call{method: "GET", path: v1 + "/admin/audit?target=nas"}).body
 	log += s.do(s.operator, call{method: "GET", path: v1 + "/admin/audit?target=wifi"}).body
 	for _, f := range iam.ClientFields {

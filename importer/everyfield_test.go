@@ -287,6 +287,12 @@ func sampleRows(r *rand.Rand, n int) []any {
 		}
 	}
 
+	if n == 16 { // it has a secret
+		c.SignIn, c.Associations, c.AccessRules = iam.SignIn{Protocol: iam.ProtocolAPI}, iam.Associations{}, iam.AccessRules{}
+		c.Scopes, c.Registrant, c.ManageDigest, c.Trusted = nil, "", nil, false
+		c.Audiences, c.Routes = []string{"urn:example:trades"}, iam.ParseRoutes([]string{"* /", "GET /trades=read:users"})
+	}
+
 	if n%16 == 8 { // it has a secret
 		c.SignIn, c.Associations, c.Scopes, c.Registrant, c.ManageDigest = iam.SignIn{Protocol: iam.ProtocolLDAP}, iam.Associations{}, nil, "", nil
 		c.Passwords, c.Trusted, c.CacheLease, c.WildcardRedirects = iam.PasswordsDevice, false, false, false

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/keystone-auth/keystone/internal/protocol/proxyconfig"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
@@ -102,6 +103,7 @@ func (s offlineShip) startNginx(generated string) *testprocess.Process {
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		text += kind + "_temp_path temp;\n"
 	}
+	generated = strings.ReplaceAll(generated, proxyconfig.NginxLog, "access.log")
 	writeFile(s.T, "nginx.conf", text+generated+"}\n")
 	nginx := testprocess.Start(s.T, exec.Command(need.Program(s.T, "nginx"), "-e", "stderr", "-p", s.home, "-c", "nginx.conf"))
 	s.Cleanup(nginx.Stop) // a killed master would leave its workers behind

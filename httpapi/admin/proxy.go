@@ -26,7 +26,7 @@ func (a *API) proxyRoutes() []engine.Route {
 			Tag:     "Clients",
 			Summary: "Get the configuration of a reverse proxy",
 			ID:      "proxyConfig",
-			Success: "The configuration file, which covers Keystone and the websites of the given clients.",
+			Success: "The configuration file, which covers Keystone and the websites and APIs of the given clients.",
 			Fails:   []iam.Code{iam.ValidationError, iam.NotFound, iam.Conflict},
 			Query: []engine.Parameter{
 				{
@@ -34,7 +34,13 @@ func (a *API) proxyRoutes() []engine.Route {
 					Text:   "`nginx` (the default), `caddy`, `traefik` or `envoy`. The file for Envoy is untested.",
 					Schema: isText,
 				},
-				{Name: "client", Text: "The `client_id` of a website to protect. Can be repeated.", Schema: isText},
+				{
+					Name: "client",
+					Text: "The `client_id` of a website or API to protect. Can be repeated. " +
+						"To say where callers reach an API, write `ID=HOST` or `ID=HOST/PATH`. " +
+						"The default for a single API is the host and path in `upstream`, and otherwise the API's audience.",
+					Schema: isText,
+				},
 				{
 					Name: "upstream",
 					Text: "The URL of the protected website's server, to which the proxy forwards requests. " +
@@ -87,7 +93,8 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 	}
 
 	var clients []iam.Client
-	for _, id := range o.Clients {
+	for _, entry := range o.Clients {
+		id, _, _ := strings.Cut(entry, "=")
 		c, known, err := state.Find(ctx, a.State, func(r *store.Reader) (iam.Client, bool) { return r.ClientByClientID(id) })
 		if err != nil || !known {
 			return out, cmp.Or(err, error(iam.Errorf(iam.NotFound, "There is no such client. List the clients with: keystone client list")))

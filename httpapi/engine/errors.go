@@ -160,7 +160,12 @@ func (x *Exchange) Fail(err error) api.Problem {
 	x.HTTP.Response.ResetBody()
 	x.HTTP.SetStatusCode(StatusOf(code, x.Route.Standard))
 	noStore(&x.HTTP.Response.Header) // an error applies only to this caller, and only now
-	x.challenge(refusal.Code, code)
+	if x.api != "" && !x.proves {
+		x.challengeForAPI(refusal)
+	} else {
+		x.challenge(refusal.Code, code)
+	}
+
 	p := api.Problem{
 		Code:        string(code),
 		Rule:        string(refusal.Rule),
@@ -187,7 +192,7 @@ func (x *Exchange) Fail(err error) api.Problem {
 		p.MFAToken, p.Methods = needed.Token, needed.Methods
 	}
 
-	if x.Route.Refuse == nil && x.isNavigation() {
+	if x.Route.Refuse == nil && x.api == "" && x.isNavigation() {
 		x.showRefusal(p)
 	} else {
 		x.Encode(p)

@@ -53,6 +53,7 @@ type Exchange struct {
 	admissions []quorum.Admission // what the request has counted toward rate limits
 	pending    *pendingLimit      // nil unless Route.MayEndAccess
 
+	api        string // see AnswerForAPI
 	presented  string // the client_id that the caller sent, which may be wrong
 	proves     bool   // the access token is or should be bound to a key
 	tokenEnded bool   // the access token has a valid signature, but has expired or was revoked

@@ -47,21 +47,36 @@ func isIdentityHeader(name []byte) bool {
 }
 
 // HasPathHeader tells whether the request has a header by which a server changes the path that its application sees.
-func (x *Exchange) HasPathHeader() bool {
+func (x *Exchange) HasPathHeader() bool { return x.hasHeader(isPathHeader) }
+
+// HasMethodHeader tells whether the request has a header by which a server changes the request's method.
+func (x *Exchange) HasMethodHeader() bool { return x.hasHeader(isMethodHeader) }
+
+// hasHeader passes each name to isWanted as foldName returns it.
+func (x *Exchange) hasHeader(isWanted func(letters []byte) bool) bool {
+	var room [maxFoldedName]byte
 	for line := range bytes.Lines(x.HTTP.Request.Header.RawHeaders()) {
-		if name, _, _ := bytes.Cut(line, []byte(":")); isPathHeader(name) {
+		if name, _, _ := bytes.Cut(line, []byte(":")); isWanted(foldName(&room, name)) {
 			return true
 		}
 	}
 	return false
 }
 
-// isPathHeader accepts any spelling. IIS and some PHP frameworks replace the path with X-Original-URL or X-Rewrite-URL.
+// isPathHeader needs a folded name. IIS and some PHP frameworks replace the path with X-Original-URL or X-Rewrite-URL.
 // Gunicorn cuts SCRIPT_NAME off its start, and by default also accepts PATH_INFO from a proxy.
-func isPathHeader(name []byte) bool {
-	var room [maxFoldedName]byte
-	switch string(foldName(&room, name)) {
+func isPathHeader(letters []byte) bool {
+	switch string(letters) {
 	case "xoriginalurl", "xrewriteurl", "scriptname", "pathinfo":
+		return true
+	}
+	return false
+}
+
+// isMethodHeader needs a folded name. Express's method-override, Rack, Symfony and OData servers read these headers.
+func isMethodHeader(letters []byte) bool {
+	switch string(letters) {
+	case "xhttpmethodoverride", "xhttpmethod", "xmethodoverride":
 		return true
 	}
 	return false

@@ -19,8 +19,9 @@ type plainHead struct {
 	length int                 // of the body
 
 	// oddForwarding says that a header with the caller's address is repeated or padded. Few requests need the address.
-	oddForwarding bool
-	hasPathHeader bool // see isPathHeader
+	oddForwarding   bool
+	hasPathHeader   bool // see isPathHeader
+	hasMethodHeader bool // see isMethodHeader
 }
 
 // The headers that the short path reads.
@@ -43,6 +44,7 @@ const (
 	fieldForwardedHost
 	fieldForwardedProto
 	fieldForwardedURI
+	fieldForwardedMethod
 	plainFields
 
 	fieldIgnored // the header can't affect a short route's response
@@ -89,6 +91,8 @@ func plainField(name []byte) int {
 		return fieldForwardedProto
 	case "x-forwarded-uri":
 		return fieldForwardedURI
+	case "x-forwarded-method":
+		return fieldForwardedMethod
 	case "keystone-load-test": // it lifts limits that short routes do not have, and must not change what a load test measures
 		return fieldIgnored
 	case "transfer-encoding", "content-encoding", "trailer", "expect", "dpop":
@@ -222,7 +226,12 @@ func (h *plainHead) readField(line []byte) bool {
 
 	field := plainField(name[:colon])
 	if field >= plainFields {
-		h.hasPathHeader = h.hasPathHeader || (h.route.isVerify && isPathHeader(name[:colon]))
+		if h.route.isVerify {
+			var room [maxFoldedName]byte
+			letters := foldName(&room, name[:colon])
+			h.hasPathHeader = h.hasPathHeader || isPathHeader(letters)
+			h.hasMethodHeader = h.hasMethodHeader || isMethodHeader(letters)
+		}
 		return field == fieldIgnored
 	}
 

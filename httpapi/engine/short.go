@@ -35,7 +35,8 @@ type Plain struct {
 
 	Authorization, Origin                       []byte // nil: the header was not sent
 	ForwardedHost, ForwardedProto, ForwardedURI []byte
-	HasPathHeader                               bool // as Exchange.HasPathHeader, at VerifyPath
+	ForwardedMethod                             []byte
+	HasPathHeader, HasMethodHeader              bool // as in Exchange, at VerifyPath
 
 	Headers      []byte // whole lines to add to the answer, with their CRLF
 	Answer       []byte // JSON or nothing, to be sent with status 200
@@ -183,7 +184,9 @@ func (p *Plain) setRequest(head *plainHead, body []byte) {
 	p.ForwardedHost = head.values[fieldForwardedHost]
 	p.ForwardedProto = head.values[fieldForwardedProto]
 	p.ForwardedURI = head.values[fieldForwardedURI]
+	p.ForwardedMethod = head.values[fieldForwardedMethod]
 	p.HasPathHeader = head.hasPathHeader
+	p.HasMethodHeader = head.hasMethodHeader
 }
 
 func (p *Plain) release() {

@@ -119,7 +119,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"team_id": "ABCDE12345", "bundle_id": "com.example.app", "passkey_origins": []string{}, "origins": []string{"https://auth.example"},
 	"SettingsPreview.changed": []string{"KEYSTONE_PUBLIC_URL"}, "SettingEffect.code": "issuer_stays", "SettingEffect.summary": "JWT_ISSUER stays https://auth.example.com.",
 	"SettingEffect.remedy": "To move the issuer too, run: keystone settings unset JWT_ISSUER", "SettingEffect.subjects": []string{}, "SettingEffect.blocks": false,
-	"open_paths": []string{}, "ProxyConfig.proxy": "nginx", "ProxyConfig.file_name": "nginx.conf", "ProxyConfig.text": "# nginx: include this file in the http block.",
+	"open_paths": []string{}, "routes": []string{}, "ProxyConfig.proxy": "nginx", "ProxyConfig.file_name": "nginx.conf", "ProxyConfig.text": "# nginx: include this file in the http block.",
 	"web_origins": []string{}, "default_scopes": []string{}, "token_roles": []string{}, "service_roles": []string{}, "role_names": map[string]api.RoleName{},
 	"workload": leftOut{}, "Workload.issuer": "https://kubernetes.default.svc.cluster.local", "Workload.subject": "system:serviceaccount:shop:billing",
 	"Workload.claims": leftOut{}, "Workload.jwks": leftOut{}, "Workload.jwks_uri": leftOut{}, "Workload.ca": leftOut{}, "Workload.bearer_token": leftOut{}, "has_bearer_token": leftOut{},

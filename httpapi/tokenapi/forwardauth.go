@@ -93,6 +93,12 @@ func (a *API) admitProxied(dst []byte, q *proxyCheck, c *token.Claims) (_ []byte
 		if err := a.applyAccessRules(q, c, app); err != nil {
 			return nil, app, err
 		}
+		if !app.IsAPI() {
+			continue
+		}
+		if err := q.describeCall().Check(app, c.Scope); err != nil {
+			return nil, app, err
+		}
 	}
 
 	if dst, err = a.appendAllHeaders(dst, q, c, apps, kib); err != nil {
@@ -136,7 +142,8 @@ func (a *API) checkThirdPartyToken(q *proxyCheck, c *token.Claims, client *iam.C
 	}
 
 	// The token alone does not decide, because in Keycloak's format its audiences also follow from the user's roles.
-	if !slices.Contains(client.Audiences, app.ClientID) || !slices.Contains(c.Audience, app.ClientID) {
+	isListed := slices.Contains(client.Audiences, app.ClientID) && slices.Contains(c.Audience, app.ClientID)
+	if !isListed && !app.IsAPI() { // an API checks the audience of every token
 		return a.OAuth.NotMeantFor(c, app)
 	}
 	return nil

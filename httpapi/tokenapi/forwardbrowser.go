@@ -26,6 +26,14 @@ func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
 		return true, iam.Errorf(iam.InvalidRequest, `The parameter "mode" must be "forward", "check" or "explain".`)
 	}
 
+	if api := a.findAPI(q); api != nil { // an API has no cookie and no sign-in page
+		x.AnswerForAPI(api.ClientID)
+		if q.isOpenAt(api) {
+			return true, checkBeforeAllowing(x)
+		}
+		return false, nil
+	}
+
 	app := a.findWebsiteApp(q)
 	browserMayGetAnswer := mode == hosted.ProxyModeForward || mode == hosted.ProxyModeExplain
 	if browserMayGetAnswer {
@@ -48,7 +56,7 @@ func (a *API) verifyBrowser(x *engine.Exchange) (answered bool, err error) {
 		return false, nil
 	}
 
-	p.Method = cmp.Or(string(header.Peek("X-Forwarded-Method")), fasthttp.MethodGet)
+	p.Method = cmp.Or(string(q.method), fasthttp.MethodGet)
 	p.Cookies = readCookies(header, func([]byte) bool { return true })
 	p.From = x.Origin()
 	return a.verifyCookie(x, p)

@@ -19,8 +19,10 @@ import (
 type proxyCheck struct {
 	query            *fasthttp.Args
 	host, proto, uri []byte // of the visitor's request
+	method           []byte
 	hasToken         bool
 	overridesPath    bool // the website might serve another path than uri
+	overridesMethod  bool
 	now              iam.Time
 
 	// Only the general path sets the remaining fields.
@@ -29,6 +31,7 @@ type proxyCheck struct {
 	// These headers are for proxies such as Envoy, which cannot add a query.
 	applicationHeaders, scopeHeaders [][]byte
 	sizeHeader                       []byte
+	appended                         *engine.AppendedRequest
 }
 
 // errMustWait sends a request from the short path to the general path.
@@ -41,14 +44,17 @@ func (a *API) readProxyCheck(x *engine.Exchange) *proxyCheck {
 		host:               header.Peek("X-Forwarded-Host"),
 		proto:              header.Peek("X-Forwarded-Proto"),
 		uri:                header.Peek("X-Forwarded-Uri"),
+		method:             header.Peek("X-Forwarded-Method"),
 		hasToken:           x.PresentsToken(),
 		overridesPath:      x.HasPathHeader() || len(header.PeekAll("X-Forwarded-Uri")) > 1,
+		overridesMethod:    x.HasMethodHeader() || len(header.PeekAll("X-Forwarded-Method")) > 1,
 		now:                a.OAuth.Now(),
 		mayWait:            true,
 		from:               x.Address(),
 		applicationHeaders: slices.Clone(header.PeekAll("X-Required-Application")), // the next PeekAll reuses the list
 		scopeHeaders:       slices.Clone(header.PeekAll("X-Required-Scope")),
 		sizeHeader:         header.Peek("Keystone-Header-Kib"),
+		appended:           x.AppendedRequest(),
 	}
 }
 

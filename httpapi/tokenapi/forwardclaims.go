@@ -55,7 +55,9 @@ func (a *API) countUse(app *iam.Client, c *token.Claims, now iam.Time) {
 func (a *API) findForwardedApps(
 	apps []*iam.Client, q *proxyCheck, c *token.Claims, audience string,
 ) ([]*iam.Client, error) {
-	if app, known := a.View.Client(audience); known && (app.HasAccessRules() || c.Outsider) {
+	if api := a.View.APIWithAudience(audience); api != nil {
+		apps = append(apps, api)
+	} else if app, known := a.View.Client(audience); known && (app.HasAccessRules() || app.IsAPI() || c.Outsider) {
 		apps = append(apps, app)
 	}
 

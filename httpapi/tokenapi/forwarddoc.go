@@ -19,6 +19,8 @@ func verifyDoc() engine.Doc {
 			"`X-Auth-Type`, `X-Auth-Client-Id`, `X-Auth-Username` in UTF-8, `X-Auth-Username-Encoded` with " +
 			"percent-encoding, `X-Auth-Scope`, `X-Auth-Roles`, `X-Auth-Org-Id` and `X-Auth-Org-Name`. " +
 			"Each custom claim of the protected application is in a header `X-Auth-Claim-NAME`, percent-encoded.\n\n" +
+			"If the application is an API, its `routes` say which scope each method and path needs. Keystone then " +
+			"accepts no cookie and never redirects. The header `X-Auth-Claims` has all of the API's claims as JSON.\n\n" +
 			"If a header has no room for all values, its last value is `(truncated)`.\n\n" +
 			"The response has no body if the proxy would not read it, so that the proxy can keep its connection: " +
 			"with `mode=check`, and for a success with `mode=forward`. Without a mode, a success has no body if " +
@@ -55,7 +57,7 @@ func verifyParameters() []engine.Parameter {
 			Schema: text,
 			Text: "The audience that the token must have, which names the service behind the proxy. Tokens of " +
 				"third-party applications, which somebody else runs, need this parameter or `application`, because " +
-				"they could be meant for another service.",
+				"they could be meant for another service. If it is an API's audience, that API's rules apply.",
 		},
 		{
 			Name:   "application",
@@ -81,6 +83,8 @@ func verifyParameters() []engine.Parameter {
 				"the browser.\n\n" +
 				"With this parameter, Keystone trusts the proxy's `X-Forwarded` headers. So the proxy must " +
 				"overwrite `X-Forwarded-Host`, `X-Forwarded-Uri`, `X-Forwarded-Method` and `X-Forwarded-Proto`.\n\n" +
+				"An API with `routes` refuses every check without this parameter. A proxy that appends the caller's " +
+				"path and keeps the method can send the header `Keystone-Mode: append` instead.\n\n" +
 				"Without this parameter, visitors must sign in even on the application's public paths (the field " +
 				"`open_paths`). And if the application has several hosts, a sign-in covers only the host where it " +
 				"began.\n\n" +

@@ -14,13 +14,15 @@ import (
 // verifyShort is verifyBrowser and verify for a request that the node already knows to be allowed.
 func (a *API) verifyShort(p *engine.Plain) bool {
 	q := proxyCheck{
-		query:         &p.Query,
-		host:          p.ForwardedHost,
-		proto:         p.ForwardedProto,
-		uri:           p.ForwardedURI,
-		hasToken:      p.Authorization != nil,
-		overridesPath: p.HasPathHeader,
-		now:           p.Now,
+		query:           &p.Query,
+		host:            p.ForwardedHost,
+		proto:           p.ForwardedProto,
+		uri:             p.ForwardedURI,
+		method:          p.ForwardedMethod,
+		hasToken:        p.Authorization != nil,
+		overridesPath:   p.HasPathHeader,
+		overridesMethod: p.HasMethodHeader,
+		now:             p.Now,
 	}
 	if q.ignoresTokens() {
 		if q.hasToken && asksToIgnoreTokens(q.uri) {
@@ -33,6 +35,10 @@ func (a *API) verifyShort(p *engine.Plain) bool {
 	mayBeForKeystone := bytes.Contains(q.uri, []byte(signin.ProxyFolder)) // see hosted.Site.Gate
 	if !isValid || mode == hosted.ProxyModeExplain || mayBeForKeystone {
 		return false
+	}
+
+	if api := a.findAPI(&q); api != nil {
+		return q.isOpenAt(api) || (q.hasToken && p.IdentifyBearer() && a.renderVerified(p, &q))
 	}
 
 	app := a.findWebsiteApp(&q)

@@ -66,10 +66,10 @@ func decidesForPeople(a *Actor, _ Target) *obstacle {
 
 // couldDropItsRules refuses an actor who could get around OpenClient by deleting a client and creating it again.
 func couldDropItsRules(a *Actor, t Target) *obstacle {
-	if !t.client.HasAccessRules() && t.client.SAML == nil {
+	if !t.client.HasAccessRules() && t.client.SAML == nil && len(t.client.Routes) == 0 {
 		return nil
 	}
-	return a.lacksClientsOrUsers("delete a client that has access rules, claims or SAML settings")
+	return a.lacksClientsOrUsers("delete a client that has access rules, claims, routes or SAML settings")
 }
 
 // clientEffects lists the changes of a new or existing client that affect people's rights. Each needs admin:users in
@@ -90,6 +90,7 @@ var clientEffects = []struct {
 		return next.SudoGroup != old.SudoGroup
 	}},
 	{"add paths to the field \"open_paths\". Anybody can reach those paths without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
+	{"set the field \"routes\". That field decides which scopes people need at an API", iam.ChangesRoutes},
 	{"stop requiring a second factor for an application (the field \"second_factor\")", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
 	{"set the field \"claims\". That field decides what people may do in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)

@@ -67,8 +67,10 @@ type Client struct {
 	// InsecureRedirects allows http:// for any host in the addresses to which browsers are sent.
 	InsecureRedirects bool `cbor:"145,keyasint,omitempty"`
 
-	// OpenPaths of a website behind a proxy need no sign-in. One with a slash at its end includes everything below it.
+	// OpenPaths of a website or API behind a proxy need no sign-in. One with a slash at its end includes everything below it.
 	OpenPaths []string `cbor:"370,keyasint,omitempty"`
+	// Routes of an API say which scopes its gateway requires. With routes, a request that matches none is refused.
+	Routes []Route `cbor:"371,keyasint,omitempty" since:"12"`
 
 	// WildcardRedirects allows redirect and logout URIs that end with /*, and stand for all pages below that path.
 	WildcardRedirects bool `cbor:"395,keyasint,omitempty"`
@@ -165,6 +167,7 @@ func (c Client) Check() error {
 		c.checkClientID(),
 		c.checkAccessRules(),
 		c.checkOpenPaths(),
+		c.checkRoutes(),
 		c.checkWorkload(),
 		c.checkProtocol(),
 		c.checkRADIUS(),

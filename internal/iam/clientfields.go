@@ -189,6 +189,13 @@ var ClientFields = Fields[Client]{
 		Is: grantList(func(c *Client) *[]string { return &c.OpenPaths }),
 	},
 	{
+		Go: "Routes", Name: "routes", Needs: guardsClient, Audit: "client.routes_changed", By: editable,
+		// A longer route can be stricter, so every new list may take access away, and two lists can't be merged.
+		Is: allowList(func(c *Client) *[]Route { return &c.Routes }).
+			losingIf(func(_, next *Client) bool { return len(next.Routes) > 0 }).
+			narrowedBy(nil),
+	},
+	{
 		Go:    "KeycloakTokens",
 		Name:  "keycloak_tokens",
 		Needs: guardsClient,

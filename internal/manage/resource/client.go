@@ -53,6 +53,11 @@ func (s *Service) planClient(ctx context.Context, by iam.Permissions, old iam.Cl
 		return nil, err
 	}
 
+	newRouteScopes := iam.Without(iam.Without(next.RouteScopes(), iam.IdentityScopes), old.RouteScopes())
+	if _, err := s.planScopeList(ctx, "routes", nil, api.To(newRouteScopes)); err != nil {
+		return nil, err
+	}
+
 	action := createOrUpdate(old.ID, access.CreateClient, access.UpdateClient)
 	if err := s.mayActFor(by, action, access.OfClientChange(old, next, scopes.names)); err != nil {
 		return nil, err

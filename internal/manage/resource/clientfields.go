@@ -54,6 +54,12 @@ func bindClient(d direction, spec *api.ClientSpec, details *api.ClientDetails, c
 	bindDetail(d, &spec.SecondFactor, &details.SecondFactor, &c.SecondFactor)
 	bindDetail(d, &spec.KeycloakTokens, &details.KeycloakTokens, &c.KeycloakTokens)
 	bindDetail(d, &spec.LimitRoles, &details.LimitRoles, &c.LimitRoles)
+
+	routes := c.RouteTexts()
+	bindDetail(d, &spec.Routes, &details.Routes, &routes)
+	if d == intoRow || d == fromImport {
+		c.Routes = iam.ParseRoutes(routes)
+	}
 }
 
 // bindDetail is bind for a field that imports and exports carry in their details.

@@ -39,7 +39,7 @@ const eventTypes = `
 	client.android_apps_changed client.apple_apps_changed client.cache_lease_changed client.cache_lease_suspended
 	client.claims_changed client.created client.default_scopes_changed client.deleted client.first_party_changed
 	client.insecure_redirects_changed client.keep_sessions_changed client.keycloak_tokens_changed
-	client.keys_sent_to_site client.limit_roles_changed client.locked_down client.open_paths_changed
+	client.keys_sent_to_site client.limit_roles_changed client.locked_down client.open_paths_changed client.routes_changed
 	client.passkey_origins_changed client.passwords_changed client.radius_changed client.redirect_uris_changed
 	client.refused client.requestable_scopes_changed client.revoked client.role_names_changed client.scopes_changed
 	client.second_factor_changed client.secret_rotated client.service_roles_changed client.sudo_group_changed

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/protocol/gateway"
 	"github.com/keystone-auth/keystone/internal/protocol/signin"
 	"github.com/keystone-auth/keystone/web/pages"
 )
@@ -80,6 +81,12 @@ func (p *Proxied) FindSite() (found bool, err error) {
 			"If the application is your own, run: keystone client update CLIENT_ID --first-party")
 	}
 	return true, nil
+}
+
+// IsOpen tells whether the request is for one of the application's open paths, which need no sign-in.
+func (p *Proxied) IsOpen() bool {
+	mayBeOpen := p.Mode != ProxyModeUnknown && p.App.Active && !strings.Contains(p.path(), signin.ProxyFolder)
+	return mayBeOpen && gateway.IsOpenPath(p.App.OpenPaths, []byte(p.path()))
 }
 
 func (p *Proxied) path() string {

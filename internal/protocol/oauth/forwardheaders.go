@@ -32,7 +32,8 @@ func (s *Service) AppendClaimHeaders(
 	}
 
 	dst, isCut := layout.AppendHeaderLines(dst, row, kib)
-	if isCut {
+	dst, isObjectCut := layout.AppendAllClaimsLine(dst, row, kib)
+	if isCut || isObjectCut {
 		s.NoteCutHeader(app.ClientID, now)
 	}
 	return dst, true, nil

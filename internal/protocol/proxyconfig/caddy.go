@@ -9,6 +9,7 @@ func (w *writer) caddy() {
 	w.set("nodes", strings.Join(hostPorts(slices.Concat(w.Nodes, w.Backups)), " "), "behind", strings.Join(w.Behind, " "), "nodeCA", w.NodeCA, "bind", w.Bind, "certificates", w.Certificates)
 	w.intro("Caddy 2.6 or later: use this file as the Caddyfile, or import it there.")
 	w.caddyNodes()
+	w.caddyLog()
 
 	for _, h := range w.Hosts {
 		w.set("origin", h.Listen.Origin(), "serverName", h.Listen.Name)
@@ -20,7 +21,15 @@ func (w *writer) caddy() {
 	tls {{certificates}}/{{serverName}}.pem {{certificates}}/{{serverName}}.key`)
 
 		w.write(`
-	route {`)
+	import {{name}}-log
+	route {
+		@no-id not header_regexp X-Request-Id ` + requestIDForm + `
+		request_header @no-id X-Request-Id {http.request.uuid}
+		# The first line covers Caddy's own errors. The second one replaces the ID in a server's answer.
+		header X-Request-Id {http.request.header.X-Request-Id}
+		header X-Request-Id {http.request.header.X-Request-Id} {
+			defer
+		}`)
 
 		if h.Keystone && w.Keystone.Path != "" {
 			w.caddyKeystone()
@@ -84,6 +93,25 @@ func (w *writer) caddyNodes() {
 }`)
 }
 
+func (w *writer) caddyLog() {
+	w.write(`
+
+# Logs each request with its X-Request-Id, and without the parts that can have secrets.
+# To learn why a request was refused, run: keystone token explain --request ID
+({{name}}-log) {
+	log {
+		format filter {
+			wrap json
+			fields {
+				request>uri regexp \?.* ?
+				request>headers delete
+				resp_headers>Location delete
+			}
+		}
+	}
+}`)
+}
+
 func (w *writer) caddyKeystone() {
 	w.write(`
 		# Metrics are for monitors inside your network.
@@ -112,10 +140,10 @@ func (w *writer) caddyKeystone() {
 }
 
 func (w *writer) caddyWebsite(s *site) {
-	removed := append(slices.Clone(identityHeaders), "X-Auth-Claim-*") // not X-Auth-*: an application may have its own X-Auth-Token
+	removed := append(slices.Clone(identityHeaders), "X-Auth-Claim*") // not X-Auth-*: an application may have its own X-Auth-Token
 	w.set("headers", strings.Join(s.Headers, " "))
 	w.write(`
-		# Protects the website of the Keystone client "{{client}}": Keystone checks each request before it is passed on.`)
+		# Protects the {{kind}} "{{client}}": Keystone checks each request before it is passed on.`)
 
 	w.writeIf(s.Path != "", `
 		@{{id}} path {{path}} {{path}}/*
@@ -148,12 +176,19 @@ func (w *writer) caddyWebsite(s *site) {
 				uri /api/v1/auth/verify?application={{client}}&mode=forward{{options}}
 				header_up X-Forwarded-Proto {{scheme}}
 				header_up X-Forwarded-Host {{host}}
-				copy_headers {{headers}} X-Keystone-Cache-Control
+				copy_headers {{headers}}`)
+
+	w.writeIf(s.API, `
+			}`)
+
+	w.writeIf(!s.API, ` X-Keystone-Cache-Control
 			}
 			# Keeps pages out of the cache of a shared computer.
 			@{{id}}-shared header X-Keystone-Cache-Control no-store
 			header @{{id}}-shared +Cache-Control no-store
-			request_header -X-Keystone-Cache-Control
+			request_header -X-Keystone-Cache-Control`)
+
+	w.write(`
 			# If Keystone omits a header, older versions of Caddy set it to the text of a placeholder. The next line empties such values.
 			request_header * * ^.http\.reverse_proxy\.header\..*() $1
 			# On paths that need no sign-in there is no user, so remove the X-Auth headers.

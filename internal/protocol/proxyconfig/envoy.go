@@ -63,6 +63,11 @@ func (w *writer) envoyListener(hosts []*host) {
                 "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
                 stat_prefix: port{{port}}
                 use_remote_address: true
+                preserve_external_request_id: true
+                always_set_request_id_in_response: true
+                access_log:
+                  - name: envoy.access_loggers.stdout
+                    typed_config: {"@type": type.googleapis.com/envoy.extensions.access_loggers.stream.v3.StdoutAccessLog}
                 normalize_path: true
                 merge_slashes: true
                 strip_any_host_port: true
@@ -165,12 +170,19 @@ func (w *writer) envoyFilters() {
                       allowed_headers:
                         patterns:
                           - exact: x-forwarded-for
+                          - exact: x-request-id
+                          - exact: traceparent
                           - safe_regex: {regex: "x[^a-z0-9]auth[^a-z0-9].*"}
+                          # Keystone must see the headers that can override a method or path.
+                          - safe_regex: {regex: ".*(method|url|script|path).*"}
                       http_service:
                         path_prefix: /api/v1/auth/verify
                         server_uri: {uri: "{{firstNode}}", cluster: {{name}}, timeout: 10s}
                         authorization_request:
-                          headers_to_add: [{key: x-required-application, value: "{{client}}"}, {key: keystone-header-kib, value: "{{headerKiB}}"}]
+                          headers_to_add:
+                            - {key: x-required-application, value: "{{client}}"}
+                            - {key: keystone-header-kib, value: "{{headerKiB}}"}
+                            - {key: keystone-mode, value: append}
                         authorization_response:
                           allowed_upstream_headers:
                             patterns: [{prefix: x-auth-}]`)

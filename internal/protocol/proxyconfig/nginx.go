@@ -9,6 +9,14 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/authority"
 )
 
+// NginxLog is the file to which nginx logs requests.
+const NginxLog = "/var/log/nginx/access.log"
+
+// nginxAnswerID puts the request's ID into the answer, once.
+const nginxAnswerID = `
+        proxy_hide_header X-Request-ID;
+        add_header X-Request-ID $keystone_request_id always;`
+
 func (w *writer) nginx() {
 	w.set("nodes", w.Nodes[0].Scheme+"://"+w.Name, "certificates", cmp.Or(w.Certificates, "/etc/nginx/tls"),
 		"nodeCA", cmp.Or(w.NodeCA, "/etc/ssl/certs/ca-certificates.crt"))
@@ -29,10 +37,19 @@ func (w *writer) nginx() {
 			w.nginxKeystone()
 		}
 
+		var apis []*site
 		for _, s := range h.Sites {
+			if s.API {
+				apis = append(apis, s)
+				continue
+			}
+
 			w.setSite(s)
 			w.nginxWebsite(s)
 			w.nginxChecks(s)
+		}
+		if len(apis) > 0 {
+			w.nginxAPIs(apis)
 		}
 
 		w.write("\n}")
@@ -60,7 +77,11 @@ upstream {{name}} {`)
     server {{each}} max_fails=0 backup;`)
 	w.write(`
     keepalive {{idle}};
-}`)
+}
+
+# The usual format, with the request's ID at the end.
+log_format {{name}} '$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent '
+    '"$http_referer" "$http_user_agent" $keystone_request_id';`)
 }
 
 // nginxServer begins a server block.
@@ -99,6 +120,11 @@ server {
     # Keystone and the websites limit uploads themselves.
     client_max_body_size 0;
     absolute_redirect off;
+
+    # To learn why a request was refused, run: keystone token explain --request ID
+    access_log ` + NginxLog + ` {{name}};
+    set $keystone_request_id $request_id;
+    if ($http_x_request_id ~ "` + requestIDForm + `") { set $keystone_request_id $http_x_request_id; }
 
     # Allow upgrades only to WebSockets. After an upgrade to h2c, later requests would bypass the checks in this file.
     set $keystone_upgrade "";
@@ -165,22 +191,36 @@ func (w *writer) nginxWebsite(s *site) {
         add_header Cache-Control $keystone_cache always;
         # The X-Auth headers below tell the website who the user is. nginx overwrites them, so a visitor can't forge them.
         # If a visitor forges one of the other X-Auth identity headers, Keystone refuses the request.`)
-	for i, header := range s.Headers {
+	w.nginxToSite(s.Headers, "        ")
+	w.nginxPassToSite(s)
+}
+
+// nginxToSite writes the headers that a website or an API gets.
+func (w *writer) nginxToSite(identity []string, indent string) {
+	write := func(block string) { w.write(strings.ReplaceAll(block, "\n", "\n"+indent)) }
+	for i, header := range identity {
 		w.set("number", strconv.Itoa(i), "header", header, "variable", strings.ToLower(strings.ReplaceAll(header, "-", "_")))
-		w.write(`
-        auth_request_set $keystone_header_{{number}} $upstream_http_{{variable}};
-        proxy_set_header {{header}} $keystone_header_{{number}};`)
+		write(`
+auth_request_set $keystone_header_{{number}} $upstream_http_{{variable}};
+proxy_set_header {{header}} $keystone_header_{{number}};`)
 	}
-	w.write(`
-        # Don't use $http_host here. A visitor could then pass the check for this website but reach another website on the same server.
-        proxy_set_header Host {{host}};
-        proxy_set_header X-Forwarded-For $remote_addr;
-        proxy_set_header X-Forwarded-Proto {{scheme}};
-        proxy_set_header X-Forwarded-Host {{host}};
-        proxy_set_header Forwarded "";
-        proxy_set_header Upgrade $keystone_upgrade;
-        proxy_set_header Connection $keystone_connection;
-        proxy_http_version 1.1;
+
+	write(`
+# Don't use $http_host here. A visitor could then pass the check for this host but reach another host on the same server.
+proxy_set_header Host {{host}};
+proxy_set_header X-Request-ID $keystone_request_id;
+proxy_set_header X-Forwarded-For $remote_addr;
+proxy_set_header X-Forwarded-Proto {{scheme}};
+proxy_set_header X-Forwarded-Host {{host}};
+proxy_set_header Forwarded "";
+proxy_set_header Upgrade $keystone_upgrade;
+proxy_set_header Connection $keystone_connection;
+proxy_http_version 1.1;`)
+}
+
+// nginxPassToSite ends the location of a website or an API.
+func (w *writer) nginxPassToSite(s *site) {
+	w.write(nginxAnswerID + `
         # For uploads, event streams and WebSockets.
         proxy_request_buffering off;
         proxy_buffering off;
@@ -203,7 +243,7 @@ func (w *writer) nginxChecks(s *site) {
     location = /_keystone/{{id}} {
         internal;
         proxy_pass {{nodes}}/api/v1/auth/verify?application={{client}}&mode=check{{options}};`)
-	w.nginxOriginalRequest(s)
+	w.nginxVisit(s)
 	w.write(`
     }
 
@@ -213,7 +253,7 @@ func (w *writer) nginxChecks(s *site) {
         rewrite ^ /api/v1/auth/verify?application={{client}}&mode=explain{{options}}? break;
         proxy_pass {{nodes}};
         proxy_method GET;`)
-	w.nginxOriginalRequest(s)
+	w.nginxVisit(s)
 	w.write(`
     }
 
@@ -235,20 +275,25 @@ func (w *writer) nginxChecks(s *site) {
 	}
 }
 
-func (w *writer) nginxOriginalRequest(s *site) {
+// nginxVisit describes the request for a website to Keystone.
+func (w *writer) nginxVisit(s *site) {
+	w.nginxOriginalRequest("$request_method", len(s.Headers))
+	w.writeEach(s.Headers, `
+        proxy_set_header {{each}} "";`)
+}
+
+// nginxOriginalRequest describes a request to Keystone, and makes room for so many identity headers in the answer.
+func (w *writer) nginxOriginalRequest(method string, headers int) {
 	w.nginxWithoutBody()
 	w.write(`
         proxy_set_header X-Forwarded-Proto {{scheme}};
         proxy_set_header X-Forwarded-Host {{host}};
         proxy_set_header X-Forwarded-Uri $request_uri;
-        proxy_set_header X-Forwarded-Method $request_method;`)
-
-	w.writeEach(s.Headers, `
-        proxy_set_header {{each}} "";`)
+        proxy_set_header X-Forwarded-Method ` + method + `;`)
 
 	// Only the roles, the scopes and the claims can be long. Each gets another KiB for its name.
 	const otherHeadersKiB = 8
-	longHeaders := 2 + len(s.Headers) - len(identityHeaders)
+	longHeaders := 2 + headers - len(identityHeaders)
 	w.set("buffer", strconv.Itoa(longHeaders*(claims.MaxHeaderKiB+1)+otherHeadersKiB)+"k")
 
 	// nginx refuses to start if it inherits the last two sizes from the http block, and they don't fit the buffers.
@@ -273,6 +318,7 @@ func (w *writer) nginxWithoutBody() {
 func (w *writer) nginxToNodes() {
 	w.write(`
         proxy_http_version 1.1;
+        proxy_set_header X-Request-ID $keystone_request_id;
         proxy_set_header X-Forwarded-For $remote_addr;
         proxy_set_header Forwarded "";
         proxy_next_upstream_tries {{tries}};

@@ -40,11 +40,12 @@ type host struct {
 	Sites    []*site // the longest path first
 }
 
-// site is a website of a client.
+// site is a website or an API at one address.
 type site struct {
 	address
 	ID       string // unique in the file
 	ClientID string
+	API      bool
 	Upstream address
 	Headers  []string // the identity headers that the website gets
 	Origins  []string // of the client's other hosts, whose pages may call this one
@@ -107,11 +108,14 @@ func newPlan(o api.ProxyOptions, publicURL string, clients []iam.Client) (*plan,
 	}
 
 	for i := range clients {
-		if err := p.addClient(&clients[i], o.HTTPPort); err != nil {
+		if clients[i].IsAPI() {
+			continue
+		}
+		if err := p.addWebsite(&clients[i], o.HTTPPort); err != nil {
 			return nil, err
 		}
 	}
-	return p, cmp.Or(p.readUpstreams(o.Upstreams), p.readOwnTokens(o))
+	return p, cmp.Or(p.addAPIs(clients, o), p.readUpstreams(o.Upstreams), p.readOwnTokens(o))
 }
 
 func (p *plan) readOwnTokens(o api.ProxyOptions) error {
@@ -121,7 +125,7 @@ func (p *plan) readOwnTokens(o api.ProxyOptions) error {
 	}
 
 	for _, clientID := range o.OwnTokens {
-		if !slices.ContainsFunc(p.Sites, func(s *site) bool { return s.ClientID == clientID }) {
+		if !slices.ContainsFunc(p.Sites, func(s *site) bool { return s.ClientID == clientID && !s.API }) {
 			return iam.Invalid("own_tokens", "must be the client ID of a website in this configuration. "+
 				"On the command line, also give that ID with --client")
 		}
@@ -218,7 +222,7 @@ func (p *plan) hostOf(public address, httpPort int) *host {
 	return h
 }
 
-func (p *plan) addClient(c *iam.Client, httpPort int) error {
+func (p *plan) addWebsite(c *iam.Client, httpPort int) error {
 	sites := signin.ProxySites(c)
 	switch {
 	case len(sites) == 0 || iam.CheckClientID(c.ClientID) != nil:
@@ -229,40 +233,57 @@ func (p *plan) addClient(c *iam.Client, httpPort int) error {
 			"If it is your own application, run \"keystone client update %s --first-party\".", c.ClientID, c.ClientID)
 	}
 
-	headers := slices.Clone(identityHeaders)
-	for _, claim := range c.Claims {
-		headers = append(headers, textproto.CanonicalMIMEHeaderKey(claim.Header())) // Caddy finds no other spelling
-	}
-
 	for _, registered := range sites {
 		public, ok := parseAddress(registered.Origin + registered.Prefix)
 		if !ok {
 			return iam.Errorf(iam.Conflict, "The redirect URI %q of the client %q has characters that can't be written into a proxy's configuration.", registered.Callback(), c.ClientID)
 		}
 
-		h := p.hostOf(public, httpPort)
-		if at := slices.IndexFunc(h.Sites, func(s *site) bool { return s.Path == public.Path }); at >= 0 && h.Sites[at].ClientID == c.ClientID {
-			continue
-		} else if at >= 0 || h.Keystone && public.Path == p.Keystone.Path {
-			return iam.Errorf(iam.Conflict, "The client %q shares the address %s with another client or with Keystone. Give the client its own host or path.", c.ClientID, public.Origin()+public.Path)
-		}
-
-		s := &site{
-			address:  public,
-			ID:       slug(c.ClientID) + "-" + strconv.Itoa(len(p.Sites)+1),
-			ClientID: c.ClientID,
-			Headers:  headers,
-		}
+		s := &site{address: public, Headers: headersOf(c)}
 		for _, origin := range signin.PageOrigins(c) {
 			if other, ok := parseAddress(origin); ok && other.Origin() != public.Origin() {
 				s.Origins = append(s.Origins, other.Origin())
 			}
 		}
 
-		p.Sites, h.Sites = append(p.Sites, s), append(h.Sites, s)
-		slices.SortStableFunc(h.Sites, func(a, b *site) int { return len(b.Path) - len(a.Path) })
+		if err := p.addSite(s, c, httpPort); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// headersOf returns the identity headers that a client gets.
+func headersOf(c *iam.Client) []string {
+	headers := slices.Clone(identityHeaders)
+	for _, claim := range c.Claims {
+		headers = append(headers, textproto.CanonicalMIMEHeaderKey(claim.Header())) // Caddy finds no other spelling
+	}
+	return headers
+}
+
+// addSite does nothing if the client has a site at that address already.
+func (p *plan) addSite(s *site, c *iam.Client, httpPort int) error {
+	h := p.hostOf(s.address, httpPort)
+	at := slices.IndexFunc(h.Sites, func(other *site) bool { return other.Path == s.Path })
+	if at >= 0 && h.Sites[at].ClientID == c.ClientID {
+		return nil
+	}
+	if at >= 0 || (h.Keystone && s.Path == p.Keystone.Path) {
+		return iam.Errorf(iam.Conflict, "The client %q shares the address %s with another client or with Keystone. "+
+			"Give the client its own host or path.", c.ClientID, s.Origin()+s.Path)
+	}
+
+	s.ID = slug(c.ClientID) + "-" + strconv.Itoa(len(p.Sites)+1)
+	s.ClientID = c.ClientID
+	p.Sites = append(p.Sites, s)
+	h.Sites = append(h.Sites, s)
+	slices.SortStableFunc(h.Sites, func(a, b *site) int { return len(b.Path) - len(a.Path) })
+	return nil
+}
+
+func (p *plan) hasSiteNamed(name string) bool {
+	return slices.ContainsFunc(p.Sites, func(s *site) bool { return slices.Contains(s.names(), name) })
 }
 
 // readUpstreams reads entries of the form URL or WEBSITE=URL. For each website, the most specific entry wins.
@@ -275,6 +296,10 @@ func (p *plan) readUpstreams(entries []string) error {
 			name, text = "", entry
 		}
 
+		if strings.Count(name, "/") > 1 {
+			name = strings.TrimSuffix(name, "/")
+		}
+
 		upstream, ok := parseAddress(text)
 		if !ok || upstream.Path != "" {
 			return iam.Invalid("upstream", "must be an address without a path, such as %s or app.example.com=%s", defaultUpstream, defaultUpstream)
@@ -283,8 +308,9 @@ func (p *plan) readUpstreams(entries []string) error {
 		if len(p.Sites) == 0 {
 			return iam.Invalid("upstream", "is the address of a website to protect, so you must also give that website's client ID. On the command line, add --client ID")
 		}
-		if !slices.ContainsFunc(p.Sites, func(s *site) bool { return slices.Contains(s.names(), name) }) {
-			return iam.Invalid("upstream", "does not match any client's website. Identify the website by client_id, by host, or by host and path")
+		if !p.hasSiteNamed(name) {
+			return iam.Invalid("upstream", "does not match any client's website or API. "+
+				"Identify it by client_id, by host, or by host and path. %s", howToPlaceAPI)
 		}
 
 		byName[name] = upstream
@@ -301,7 +327,11 @@ func (p *plan) readUpstreams(entries []string) error {
 // names returns the names by which an upstream entry can refer to the site, the most specific first.
 func (s *site) names() []string {
 	path := cmp.Or(s.Path, "/")
-	return []string{s.Host() + path, s.Name + path, s.Host(), s.Name, s.ClientID, ""}
+	names := []string{s.Origin() + s.Path, s.Host() + path, s.Name + path}
+	if s.API && s.Path != "" { // its host may also be that of a website
+		names = append(names, s.ClientID)
+	}
+	return append(names, s.Host(), s.Name, s.ClientID, "")
 }
 
 var punctuation = regexp.MustCompile(`[^a-z0-9]+`)

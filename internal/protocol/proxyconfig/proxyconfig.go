@@ -1,5 +1,5 @@
-// Package proxyconfig writes the configuration of nginx, Caddy, Traefik and Envoy: in front of Keystone, and in front of websites
-// to which people sign in with Keystone. The files in deploy/proxies are its output for an example.
+// Package proxyconfig writes the configuration of nginx, Caddy, Traefik and Envoy: in front of Keystone, and in front of the
+// websites and APIs that it protects. The files in deploy/proxies are its output for an example.
 //
 // A proxy often runs as root, so every value that goes into a file is checked against a narrow form first.
 package proxyconfig
@@ -21,7 +21,7 @@ var FileNames = map[string]string{
 	"envoy":   "envoy.yaml",
 }
 
-// Write returns the configuration for a cluster with that public URL, and for the websites of the clients. The options must name
+// Write returns the configuration for a cluster with that public URL, and for the clients' websites and APIs. The options must name
 // the nodes. appDomains are those in which the cluster issues certificates to applications.
 func Write(o api.ProxyOptions, publicURL string, clients []iam.Client, appDomains ...string) (api.ProxyConfig, error) {
 	return WriteWithBackups(o, nil, publicURL, clients, appDomains...)

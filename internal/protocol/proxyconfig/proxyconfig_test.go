@@ -104,6 +104,36 @@ func TestEnvoyBehindATunnelSendsThePublicScheme(t *testing.T) {
 	}
 }
 
+func TestAddressesOfAPIs(t *testing.T) {
+	newAPI := func(id, audience string) iam.Client {
+		return iam.Client{ClientID: id, Audiences: []string{audience}, SignIn: iam.SignIn{Protocol: iam.ProtocolAPI}}
+	}
+
+	trades, quotes := newAPI("trades", "https://trades.example"), newAPI("quotes", "urn:quotes")
+	web := website("web", "https://app.example")
+	for _, c := range []struct {
+		clients          []iam.Client
+		named, upstreams string
+		want             string // in the file, or else in the refusal
+	}{
+		{[]iam.Client{trades}, "", "api.example=t:1", "https://api.example {"},
+		{[]iam.Client{trades}, "", "trades=t:1", "https://trades.example {"},
+		{[]iam.Client{trades, web}, "", "app.example=w:1 app.example/api/=t:1", "path /api /api/*"},
+		{[]iam.Client{trades, web}, "trades=app.example/api", "app.example=w:1 trades=t:1", "reverse_proxy http://t:1"},
+		{[]iam.Client{trades, quotes}, "", "a.example/t=t:1 a.example/q=q:1", "ID=HOST/PATH"},
+		{[]iam.Client{web}, "web=a.example", "", "only for an API"},
+	} {
+		o := api.ProxyOptions{Proxy: "caddy", Nodes: nodes, Clients: []string{c.named}, Upstreams: strings.Fields(c.upstreams)}
+		config, err := proxyconfig.Write(o, publicURL, c.clients)
+		if refusal := new(iam.Error); errors.As(err, &refusal) && len(refusal.Fields) > 0 {
+			config.Text = refusal.Fields[0].Message
+		}
+		if !strings.Contains(config.Text, c.want) {
+			t.Errorf("%s %s: %v %s", c.named, c.upstreams, err, config.Text)
+		}
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	app, foreign := website("app", "https://app.example.com"), website("foreign", "https://foreign.example.com")
 	foreign.ThirdParty = true

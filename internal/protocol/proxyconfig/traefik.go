@@ -63,6 +63,12 @@ func (w *writer) traefikEntryPoints() {
 #   --entryPoints.verify.address={{verify}}
 #   --entryPoints.verify.forwardedHeaders.trustedIPs={{verifyIP}}
 # If you have entry points for the public ports already, keep their names. Also add {{verifyIP}} to KEYSTONE_TRUSTED_PROXIES.`)
+
+	w.write(`
+#
+# These options log each request's ID. To learn why a request was refused, run: keystone token explain --request ID
+#   --accessLog.format=json
+#   --accessLog.fields.headers.names.X-Request-Id=keep`)
 }
 
 // traefikRouter is one router. Its texts can have placeholders.
@@ -97,7 +103,7 @@ func (w *writer) traefikRouters(h *host) {
 		}
 
 		w.traefikRouter(h, s.Path, traefikRouter{
-			comment:     `Protects the website of the Keystone client "{{client}}": Keystone checks each request before it is passed on.`,
+			comment:     `Protects the {{kind}} "{{client}}": Keystone checks each request before it is passed on.`,
 			name:        "{{id}}",
 			rule:        rule,
 			middlewares: signIn,
@@ -185,7 +191,8 @@ func (w *writer) traefikMiddlewares() {
         # trustForwardHeader preserves the visitor's IP address if Traefik is behind a tunnel or CDN.
         # This option is safe only if the middleware {{id}}-clean, defined above, runs first.
         trustForwardHeader: true
-        authResponseHeadersRegex: (?i)^x.auth.({{identities}}|claim.*)$`)
+        # Traefik can't make a request ID, so a request without one gets Keystone's.
+        authResponseHeadersRegex: (?i)^(x.auth.({{identities}}|claim.*)|x-request-id)$`)
 		w.writeIf(len(s.Origins) > 0, `
     {{id}}-preflight-path:
       replacePath: {path: /api/v1/auth/preflight}

@@ -13,6 +13,9 @@ import (
 // new ones, whose TLS handshakes cost far more than the checks. Caddy and Traefik would keep two.
 const idleConnections = 256
 
+// requestIDForm matches the IDs that Keystone keeps. A proxy replaces any other, so that all logs have the same ID.
+const requestIDForm = `^[A-Za-z0-9._-]{1,64}$`
+
 // writer builds a file from blocks of text with {{placeholders}}. Each block begins with a line break.
 type writer struct {
 	*plan
@@ -43,6 +46,11 @@ func (w *writer) setSite(s *site) {
 	}
 	w.set("id", s.ID, "client", s.ClientID, "scheme", s.Scheme, "host", s.Host(), "path", s.Path, "upstream", s.Upstream.Origin(),
 		"anyOrigin", "("+strings.Join(origins, "|")+")")
+
+	w.set("kind", "website of the Keystone client")
+	if s.API {
+		w.set("kind", "API")
+	}
 
 	options := "&header_kib=" + strconv.Itoa(claims.MaxHeaderKiB)
 	if s.OwnTokens {
@@ -87,7 +95,7 @@ func (w *writer) intro(firstLine string) {
 # Otherwise all visitors share one rate limit.`)
 
 	w.writeIf(len(w.Sites) > 0, `
-# Make sure that only this proxy can reach the websites, because they trust its identity headers.`)
+# Make sure that only this proxy can reach the websites and APIs, because they trust its identity headers.`)
 
 	if w.Issued {
 		w.introIssued()

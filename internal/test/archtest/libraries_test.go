@@ -54,7 +54,7 @@ var libraries = map[string][]string{
 	"internal/wire/udpsource":       {"golang.org/x/sys"},
 	"internal/state/settings":       {"github.com/go-json-experiment/json"},
 	"internal/wire/ldapserver":      {"golang.org/x/text/unicode/norm"},
-	"internal/protocol/hosted":      {"golang.org/x/text/unicode/norm"},
+	"internal/protocol/gateway":     {"golang.org/x/text/unicode/norm"},
 	"httpapi/engine":                {"github.com/valyala/fasthttp", "github.com/fasthttp/router", "github.com/go-json-experiment/json", "github.com/prometheus"},
 	"httpapi/openapi":               {"github.com/valyala/fasthttp", "github.com/go-json-experiment/json"},
 	"httpapi/render":                {},

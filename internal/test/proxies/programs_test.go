@@ -30,7 +30,7 @@ func startProgram(t *testing.T, address, name string, args ...string) {
 	startCommand(t, address, name, exec.Command(need.Program(t, name), args...))
 }
 
-func startCommand(t *testing.T, address, name string, process *exec.Cmd) {
+func startCommand(t *testing.T, address, name string, process *exec.Cmd) (outputFile string) {
 	t.Helper()
 	output := must(os.Create(filepath.Join(t.TempDir(), "output")))(t)
 	process.Stdout, process.Stderr = output, output
@@ -66,10 +66,16 @@ func startCommand(t *testing.T, address, name string, process *exec.Cmd) {
 		}
 		return err
 	})
+	return output.Name()
 }
 
-// startProxy runs a proxy with these files as they are.
-func startProxy(t *testing.T, proxy, address string, files ...string) {
+// startProxy runs a proxy with these files as they are, and returns the path of its log.
+func startProxy(t *testing.T, proxy, address string, files ...string) (log string) {
 	t.Helper()
-	startCommand(t, address, proxy, testproxy.Command(t, proxy, files...))
+	command := testproxy.Command(t, proxy, files...)
+	output := startCommand(t, address, proxy, command)
+	if proxy == "nginx" {
+		return filepath.Join(command.Dir, "access.log")
+	}
+	return output
 }

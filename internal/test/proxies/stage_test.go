@@ -42,7 +42,8 @@ type stage struct {
 	application        string // address of the WSGI application
 	ca                 *testca.CA
 	certificates       string
-	endsTLS            bool // a tunnel ends TLS, so the proxy gets plain HTTP for https URLs
+	log                string // the path of the proxy's log
+	endsTLS            bool   // a tunnel ends TLS, so the proxy gets plain HTTP for https URLs
 }
 
 func must[V any](value V, err error) func(*testing.T) V {
@@ -123,7 +124,7 @@ func (s *stage) generate(o api.ProxyOptions) (text string) {
 
 // startProxy returns when the proxy serves Keystone.
 func (s *stage) startProxy(files ...string) {
-	startProxy(s.t, s.proxy, s.address, files...)
+	s.log = startProxy(s.t, s.proxy, s.address, files...)
 	testwait.Poll(s.t, "the proxy does not serve Keystone", func() error {
 		answer, err := (&http.Client{Transport: s.transport(visitorIP)}).Get(s.auth + "/health/ready")
 		if err == nil {
@@ -133,6 +134,17 @@ func (s *stage) startProxy(files ...string) {
 		}
 		return err
 	})
+}
+
+// findInLog fails unless the proxy has logged all of the texts.
+func (s *stage) findInLog(texts ...string) error {
+	log, err := os.ReadFile(s.log)
+	for _, text := range texts {
+		if err == nil && !strings.Contains(string(log), text) {
+			return fmt.Errorf("%s is missing", text)
+		}
+	}
+	return err
 }
 
 // transport connects to the proxy from an address, whatever the URL says.

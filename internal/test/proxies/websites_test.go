@@ -122,7 +122,8 @@ func openPaths(t *testing.T, s *stage) {
 	for _, path := range []string{
 		"/", "/api", "/apikeys", "/API/", "/health/more", "/healthz", "/private?/api/", "/private/api/", "/api/../private", "/api/%2e%2e/private",
 		"/api/.%2E/private", "/api/..%2fprivate", "/api/%252e%252e/private", "/api/..;/private", `/api/..\private`, "/api/..%5cprivate",
-		"/api/x/../../private", "/api//../private", "/api/%c0%ae%c0%ae/private", "/api/..%00/private", "/health/../private", "/health;/../private",
+		"/api/x/../../private", "/api//../private", "/api/%c0%ae%c0%ae/private", "/api/..%00/private", "/api/.keystone/callback",
+		"/health/../private", "/health;/../private",
 	} {
 		if a := stranger.get(s.app + path); a.told != nil {
 			t.Errorf("%s needs no sign-in: %v", path, a)

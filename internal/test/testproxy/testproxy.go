@@ -7,8 +7,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
+	"github.com/keystone-auth/keystone/internal/protocol/proxyconfig"
 	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
@@ -16,7 +18,7 @@ import (
 var Names = []string{"nginx", "caddy", "traefik"}
 
 // entryPoint finds the static configuration that the file for Traefik asks for.
-var entryPoint = regexp.MustCompile(`--entryPoints\.\S+`)
+var entryPoint = regexp.MustCompile(`--(entryPoints|accessLog)\.\S+`)
 
 const caddyOptions = `{
 admin off
@@ -29,7 +31,8 @@ protocols h1 h2
 }
 `
 
-// Command returns a proxy that uses these files as they are. It has no admin endpoint, and calls nobody outside.
+// Command returns a proxy that uses these files as they are, except that nginx logs to access.log in the command's
+// folder. The proxy has no admin endpoint, and calls nobody outside.
 func Command(t testing.TB, proxy string, files ...string) *exec.Cmd {
 	t.Helper()
 	folder, included := t.TempDir(), t.TempDir()
@@ -45,6 +48,7 @@ func Command(t testing.TB, proxy string, files ...string) *exec.Cmd {
 		"--global.checkNewVersion=false", "--global.sendAnonymousUsage=false", "--providers.file.directory=" + included,
 	}
 	for i, text := range files {
+		text = strings.ReplaceAll(text, proxyconfig.NginxLog, filepath.Join(folder, "access.log"))
 		write(included, fmt.Sprint(i, ".yaml"), text) // only Traefik looks at the name
 		args = append(args, entryPoint.FindAllString(text, -1)...)
 	}
@@ -58,6 +62,7 @@ func Command(t testing.TB, proxy string, files ...string) *exec.Cmd {
 	}
 
 	command := exec.Command(need.Program(t, proxy), args...)
+	command.Dir = folder
 	command.Env = append(os.Environ(), "XDG_DATA_HOME="+folder, "XDG_CONFIG_HOME="+folder)
 	return command
 }

@@ -192,7 +192,10 @@ func accessFlags(f *pflag.FlagSet, o *api.ClientOptions) {
 	flags.Bool(&o.SecondFactor, "second-factor", "require a second factor to use the application")
 	flags.Bool(&o.KeepSessions, "keep-sessions", "keep people signed in to the application when their sign-in at Keystone expires, for the lifetime of its refresh tokens; a lock-down still signs them out")
 	flags.Bool(&o.CacheLease, "cache-lease", "let this client cache the results of token introspection. Every revocation then waits for the client to drop the affected results from its cache. To set this flag, you need the scope admin:cluster")
-	flags.StringArray(&o.OpenPaths, "open-path", "for a website behind a proxy: a path that people can open without signing in, such as /health; can be repeated. End it with a slash, as in /api/, to include everything below it")
+	flags.StringArray(&o.OpenPaths, "open-path", "for a website or API behind a proxy: a path that needs no sign-in or token, such as /health; can be repeated. End it with a slash, as in /api/, to include everything below it")
+	flags.StringArray(&o.Routes, "route", "for an API behind a gateway: the scope that a method and a path need, as in "+
+		`"GET /trades=read:trades"; can be repeated. The method can be *, and =SCOPE can be left out. A route covers `+
+		"everything below its path. With routes, a request that matches none is refused")
 	f.StringArray("claim", nil, `additional claim; can be repeated. To fill the claim from the user's data, write NAME=SOURCE, such as mail=email or policy=attributes.policy. `+
 		`For a fixed value, use JSON, such as 'tier={"value":"gold"}'`)
 
@@ -237,6 +240,7 @@ func accessRows(o api.ClientOptions) (rows []table.Row) {
 		{"second factor", map[bool]string{true: "needed"}[o.SecondFactor.Value]},
 		{"insecure redirects", map[bool]string{true: "allowed"}[o.AllowInsecureRedirects.Value]},
 		{"open paths", strings.Join(o.OpenPaths.Value, "\n")},
+		{"routes", strings.Join(o.Routes.Value, "\n")},
 		{"cache lease", map[bool]string{true: "allowed"}[o.CacheLease.Value]},
 		{"keeps sessions", map[bool]string{true: "yes"}[o.KeepSessions.Value]},
 		{"wildcard redirects", map[bool]string{true: "allowed"}[o.AllowWildcardRedirects.Value]},

@@ -24,9 +24,9 @@ type clientFlagGroup struct{ title, kinds, flags string }
 // clientFlagGroups omits the flags that every kind needs. A group without kinds appears only in the complete help.
 var clientFlagGroups = []clientFlagGroup{
 	{"redirects", appKinds + " proxy", "redirect-uri allow-insecure-redirects"},
-	{"websites behind a proxy", "proxy", "open-path"},
+	{"behind a proxy", "proxy api", "open-path"},
 	{"SAML", "saml", "saml-"},
-	{"APIs", "api", "audience cache-lease"},
+	{"APIs", "api", "audience route cache-lease"},
 	{"services", "service", "scope cache-lease trusted"},
 	{"RADIUS", "radius", strings.Join(radiusFlagNames, " ")},
 	{"Linux hosts", "linux", "sudo-group"},

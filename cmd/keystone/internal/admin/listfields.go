@@ -32,6 +32,13 @@ func clientLists(c api.Client, r *api.PatchClientRequest) []editableList {
 		{flag: "web-origin", now: c.WebOrigins.Value, request: &r.WebOrigins, key: typed.URL},
 		{flag: "open-path", now: c.OpenPaths.Value, request: &r.OpenPaths},
 		{
+			flag:    "route",
+			now:     c.Routes.Value,
+			request: &r.Routes,
+			key:     func(text string) string { return iam.ParseRoute(text).String() },
+			ifEmpty: "every token for the API can reach all of its paths",
+		},
+		{
 			flag:    "allowed-ip",
 			now:     c.AllowedIPs,
 			request: &r.AllowedIPs,

@@ -26,6 +26,10 @@ a sign-in for your own websites. Keystone takes the websites' host names from th
 the URI https://wiki.example.com/.keystone/callback protects wiki.example.com. Only URIs that end with
 /.keystone/callback count.
 
+For an API, the proxy is a gateway that asks Keystone about each request. Callers reach a single API at the host that
+--upstream names. Give each of several APIs its address with --client ID=HOST/PATH. The default is the API's audience.
+A change of routes needs no new configuration.
+
 If all websites are in a domain of Keystone's root certificate, the proxy serves only the websites, and uses the files
 that "keystone authority issue" writes. It expects them in /etc/PROXY/tls, or in the folder of --certificates.
 
@@ -37,18 +41,22 @@ of a website's client. The configuration for Envoy is untested.`,
   keystone proxy config caddy --client wiki --upstream 127.0.0.1:3001
   keystone proxy config caddy --client node-red --own-tokens node-red --upstream 127.0.0.1:1880
   keystone proxy config traefik --client shop --upstream shop.example.com=web:80 --upstream api.example.com=api:8080
+  keystone proxy config nginx --client trades --upstream api.example.com=127.0.0.1:3001
+  keystone proxy config caddy --client trades=api.example.com/trades --upstream trades=127.0.0.1:3001 \
+    --client quotes=api.example.com/quotes --upstream quotes=127.0.0.1:3002
   keystone proxy config nginx --client wiki --behind 127.0.0.1 --http-port 8080   # behind a tunnel`,
 		Args:      cobra.ExactArgs(1),
 		ValidArgs: []string{"nginx", "caddy", "traefik", "envoy"},
 	})
 	f := cmd.Flags()
-	f.StringArrayVar(&o.Clients, "client", nil, "client_id of a website to protect; can be repeated")
-	f.StringArrayVar(&o.Upstreams, "upstream", nil, "URL at which the proxy reaches the website (default: http://127.0.0.1:3001). For several websites, repeat the flag as WEBSITE=URL. "+
+	f.StringArrayVar(&o.Clients, "client", nil, "client_id of a website or API to protect; can be repeated. "+
+		"For an API, ID=HOST or ID=HOST/PATH also says where callers reach it")
+	f.StringArrayVar(&o.Upstreams, "upstream", nil, "URL at which the proxy reaches the website or API (default: http://127.0.0.1:3001). For several websites, repeat the flag as WEBSITE=URL. "+
 		"WEBSITE is a client_id, a host, or a host with a path")
 	f.StringArrayVar(&o.OwnTokens, "own-tokens", nil, "client_id of a website that uses its own bearer tokens. "+
 		"Keystone ignores the Authorization header there, so visitors need its cookie; can be repeated; not for Envoy")
 	cli.SetsField(f, "own_tokens", "own-tokens")
-	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "configure only the websites, and not Keystone's own host; use this if another file or proxy already serves Keystone")
+	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "configure only the websites and APIs, and not Keystone's own host; use this if another file or proxy already serves Keystone")
 	cli.SetsField(f, "websites_only", "websites-only")
 	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the shared address with the nodes as backups, or else the addresses that the nodes announce)")
 	f.StringSliceVar(&o.Behind, "behind", nil, "if the proxy is behind a tunnel or CDN: the address or network of that tunnel or CDN; can be repeated")

@@ -43,6 +43,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"client.first_party_changed": ["made {} a first-party application", "made {} a third-party application"],
 	"client.locked_down": "locked down the client {}",
 	"client.open_paths_changed": "changed which paths of {} are open without sign-in",
+	"client.routes_changed": "changed which scopes the routes of {} require",
 	"client.cache_lease_changed": ["allowed {} to cache token introspection results", "stopped allowing {} to cache token introspection results"],
 	"client.cache_lease_suspended": "stopped {} from caching token introspection results. The client was repeatedly slow to confirm revocations. The pause lasts one hour",
 	"client.keycloak_tokens_changed": "changed whether {} gets tokens in Keycloak's format",
