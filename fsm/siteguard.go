@@ -251,5 +251,6 @@ func clientAllowsLess(old, c iam.Client) bool {
 	return endsLogins(old, c) || iam.AdmitsFewer(&old, &c) || stricterProof || lacks(c.Addresses(), old.Addresses()) ||
 		lacks(c.OpenPaths, old.OpenPaths) || lacks(c.Asks, old.Asks) || !sameRow(old.AccessRules.Claims, c.AccessRules.Claims) ||
 		!sameRow(old.RADIUSSettings(), c.RADIUSSettings()) || iam.AcceptsFewerPasswords(&old, &c) || lacks(c.SudoGroups(), old.SudoGroups()) ||
-		shorter(old.AccessLifetime, c.AccessLifetime) || shorter(old.RefreshLifetime, c.RefreshLifetime)
+		shorter(old.AccessLifetime, c.AccessLifetime) || shorter(old.RefreshLifetime, c.RefreshLifetime) ||
+		(len(c.Routes) > 0 && iam.ChangesRoutes(&old, &c))
 }

@@ -79,7 +79,8 @@ func narrowedRules(was, now iam.Client) []string {
 	now.Active, now.Scopes, now.Trusted, now.Workload = was.Active, was.Scopes, was.Trusted, was.Workload
 
 	fewerAddresses := len(now.AllowedIPs) > 0 && (len(was.AllowedIPs) == 0 || loses(was.AllowedIPs, now.AllowedIPs))
-	fewerRights := loses(was.OpenPaths, now.OpenPaths) || loses(was.ServiceRoles, now.ServiceRoles)
+	fewerRights := loses(was.OpenPaths, now.OpenPaths) || loses(was.ServiceRoles, now.ServiceRoles) ||
+		(len(now.Routes) > 0 && iam.ChangesRoutes(&was, &now))
 	otherSudoers := !was.SudoGroup.IsZero() && was.SudoGroup != now.SudoGroup
 	if !iam.ClientFields.Revoke(&was, &now) && !fewerAddresses && !fewerRights && !otherSudoers {
 		return nil
