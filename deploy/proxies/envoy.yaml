@@ -7,7 +7,7 @@
 #
 # With "keystone settings set", add the address of this proxy to KEYSTONE_TRUSTED_PROXIES.
 # Otherwise all visitors share one rate limit.
-# Make sure that only this proxy can reach the websites, because they trust its identity headers.
+# Make sure that only this proxy can reach the websites and APIs, because they trust its identity headers.
 #
 # Behind Envoy, websites accept only bearer tokens and API keys, so browsers can't sign in.
 # Even the paths that you have opened to everybody need a token or key.
@@ -22,6 +22,11 @@ static_resources:
                 "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
                 stat_prefix: port443
                 use_remote_address: true
+                preserve_external_request_id: true
+                always_set_request_id_in_response: true
+                access_log:
+                  - name: envoy.access_loggers.stdout
+                    typed_config: {"@type": type.googleapis.com/envoy.extensions.access_loggers.stream.v3.StdoutAccessLog}
                 normalize_path: true
                 merge_slashes: true
                 strip_any_host_port: true
@@ -62,12 +67,19 @@ static_resources:
                       allowed_headers:
                         patterns:
                           - exact: x-forwarded-for
+                          - exact: x-request-id
+                          - exact: traceparent
                           - safe_regex: {regex: "x[^a-z0-9]auth[^a-z0-9].*"}
+                          # Keystone must see the headers that can override a method or path.
+                          - safe_regex: {regex: ".*(method|url|script|path).*"}
                       http_service:
                         path_prefix: /api/v1/auth/verify
                         server_uri: {uri: "http://10.0.0.7:8000", cluster: keystone, timeout: 10s}
                         authorization_request:
-                          headers_to_add: [{key: x-required-application, value: "app"}, {key: keystone-header-kib, value: "16"}]
+                          headers_to_add:
+                            - {key: x-required-application, value: "app"}
+                            - {key: keystone-header-kib, value: "16"}
+                            - {key: keystone-mode, value: append}
                         authorization_response:
                           allowed_upstream_headers:
                             patterns: [{prefix: x-auth-}]

@@ -7,13 +7,17 @@
 #
 # With "keystone settings set", add the address of this proxy to KEYSTONE_TRUSTED_PROXIES.
 # Otherwise all visitors share one rate limit.
-# Make sure that only this proxy can reach the websites, because they trust its identity headers.
+# Make sure that only this proxy can reach the websites and APIs, because they trust its identity headers.
 #
 # The static configuration needs these entry points:
 #   --entryPoints.port443.address=:443
 #   --entryPoints.verify.address=127.0.0.1:8001
 #   --entryPoints.verify.forwardedHeaders.trustedIPs=127.0.0.1
 # If you have entry points for the public ports already, keep their names. Also add 127.0.0.1 to KEYSTONE_TRUSTED_PROXIES.
+#
+# These options log each request's ID. To learn why a request was refused, run: keystone token explain --request ID
+#   --accessLog.format=json
+#   --accessLog.fields.headers.names.X-Request-Id=keep
 
 http:
   routers:
@@ -83,7 +87,8 @@ http:
         # trustForwardHeader preserves the visitor's IP address if Traefik is behind a tunnel or CDN.
         # This option is safe only if the middleware app-1-clean, defined above, runs first.
         trustForwardHeader: true
-        authResponseHeadersRegex: (?i)^x.auth.(subject|type|client.id|username|username.encoded|scope|roles|org.id|org.name|claim.*)$
+        # Traefik can't make a request ID, so a request without one gets Keystone's.
+        authResponseHeadersRegex: (?i)^(x.auth.(subject|type|client.id|username|username.encoded|scope|roles|org.id|org.name|claim.*)|x-request-id)$
 
   serversTransports:
     keystone:
