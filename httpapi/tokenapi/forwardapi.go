@@ -12,9 +12,8 @@ func (a *API) findAPI(q *proxyCheck) *iam.Client {
 		return api
 	}
 
-	named, count := q.namedApplication()
-	if app, known := a.View.Client(string(named)); known && count == 1 && app.IsAPI() {
-		return app
+	if named, count := q.namedApplication(); count == 1 {
+		return a.View.APIWithClientID(named)
 	}
 	return nil
 }

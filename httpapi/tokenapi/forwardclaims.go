@@ -99,6 +99,10 @@ func (a *API) findNamedApp(q *proxyCheck) (*iam.Client, error) {
 			RecordedAs("several_applications")
 	}
 
+	if api := a.View.APIWithClientID(named); api != nil {
+		return api, nil
+	}
+
 	app, known := a.View.Client(string(named))
 	if !known {
 		refusal := iam.Errorf(iam.Forbidden,

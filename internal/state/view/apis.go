@@ -15,13 +15,16 @@ import (
 // apiSet is the APIs at one moment. A change of an API replaces it.
 type apiSet struct {
 	byAudience map[string]*iam.Client
+	byClientID map[string]*iam.Client
 	all        []*iam.Client
 	catalog    func() *claims.Catalog // made when it is first needed, because loading adds the APIs one by one
 }
 
 func newAPISet(all []*iam.Client) *apiSet {
 	set := &apiSet{all: all, byAudience: make(map[string]*iam.Client, len(all))}
+	set.byClientID = make(map[string]*iam.Client, len(all))
 	for _, api := range all {
+		set.byClientID[api.ClientID] = api
 		set.byAudience[api.APIAudience()] = api
 	}
 
@@ -40,6 +43,11 @@ func (m *memory) takeAPI(c *iam.Client, deleted bool) {
 	// In a fixed order, the cached rows outlast a change that leaves the claims alone.
 	slices.SortFunc(all, func(a, b *iam.Client) int { return strings.Compare(a.ClientID, b.ClientID) })
 	m.apis.Store(newAPISet(all))
+}
+
+// APIWithClientID returns the API that has this client ID, or nil. Unlike Client, it needs no copy of the bytes.
+func (v *View) APIWithClientID(clientID []byte) *iam.Client {
+	return v.memory.Load().apis.Load().byClientID[string(clientID)]
 }
 
 // APIWithAudience returns the API that has this audience, or nil. It is shared and must not be changed.
