@@ -27,7 +27,8 @@ type ImportRequest struct {
 	// Whether to ignore the rate limit fields of the imported clients. Existing clients then keep their limits, and new clients get no
 	// limits of their own.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
-	// Set to true to give users only the roles in their rows, whatever KEYSTONE_IMPORT_DEFAULT_ROLE says.
+	// Set to true to give users only the roles in their rows, whatever KEYSTONE_IMPORT_DEFAULT_ROLE says. The names of their
+	// groups are then full names, also for an organization's people.
 	ExactRoles bool `json:"exact_roles,omitempty"`
 	// Whether users and groups may join the protected roles and groups that their rows name, such as those of administrators. If not, such a
 	// row is refused. The default is false with `partial`, and true without it. Without `partial`, users may always join the roles and groups
@@ -161,7 +162,7 @@ type ImportUser struct {
 	// removes the factors that this import added.
 	Factors []ImportFactor `json:"second_factors,omitzero"`
 	// The names of the groups that the user is a direct member of. A later import updates the user's groups only if this list differs from
-	// the previous import's list.
+	// the previous import's list. For an organization's person, "Sales" means the organization's group, and "group/Sales" means yours.
 	Groups []string `json:"groups,omitzero"`
 	// Who assigned each of the user's roles and groups, and when each assignment ends. A role or group that you don't list here counts as
 	// assigned by the import, or by the identity provider if one manages the group.
@@ -286,6 +287,13 @@ type ImportResponse struct {
 	Moved int `json:"moved,omitzero"`
 	// The names of the organizations that the batch has created, by ID.
 	NewOrganizations map[string]string `json:"new_organizations,omitzero"`
+	// With `partial`: the IDs in Keystone of the users whom this import created earlier, and who have a row in the batch.
+	UserIDs []string `json:"user_ids,omitempty"`
+	// How many users in `lookup` each import has created, by its name. A user matches by ID, or by username together with email address or
+	// password hash.
+	Matches map[string]int `json:"matches,omitempty"`
+	// The IDs of the users whom you must send again after all other rows; see `may_postpone`.
+	Postponed []string `json:"postponed,omitempty"`
 	// One note for each row that Keystone refused, or had to adjust during the import.
 	Notes []ImportNote `json:"notes,omitempty"`
 }

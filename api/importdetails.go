@@ -48,8 +48,7 @@ type UserDetails struct {
 	// The key of the user's organization: its name, or the source's ID for it. An unknown organization is created. An empty text means none.
 	// If the field is absent, the user stays where they are. Nobody is moved out of a disabled organization.
 	Organization *string `json:"organization,omitzero"`
-	// The title for a new organization. It also gives the name, if the key is a number or a UUID. If this field is absent, the key may be the
-	// title of one organization.
+	// The title for a new organization. It also gives the name. If this field is absent, the key may be the title of one organization.
 	OrganizationTitle *string `json:"organization_title,omitzero"`
 	// Whether the user is an administrator of that organization.
 	AdministersOrganization bool `json:"administers_organization,omitempty"`

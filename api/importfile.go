@@ -45,6 +45,18 @@ type ImportPartial struct {
 	// The number of rows that you left out of this batch because they were unreadable. Keystone adds this number to the import's count of
 	// refused rows.
 	Refused int `json:"refused,omitempty"`
+	// Whether the users' external IDs only count the lines of the file. They then don't identify a user by themselves.
+	IDsCountLines bool `json:"ids_count_lines,omitempty"`
+	// Whether the import was chosen by `matches`, and not by its name. A username then doesn't identify a user if both the email address
+	// and the password hash differ.
+	Recognized bool `json:"recognized,omitempty"`
+	// The email addresses that the source has for several users. Such a row is refused unless its user already has the address.
+	SharedEmails []string `json:"shared_emails,omitempty"`
+	// Set to true if more rows follow. A user who needs the username or email address of another user of this import is then left out, and
+	// listed in `postponed`.
+	MayPostpone bool `json:"may_postpone,omitempty"`
+	// Up to 2,000 users who are only looked up, for the fields `matches` and `user_ids` of the response.
+	Lookup []ImportUser `json:"lookup,omitempty"`
 }
 
 // UnknownStatusColumn stands for the column that has disabled a user, if the import did not name it.
@@ -55,8 +67,8 @@ type ImportFileRequest struct {
 	FileName string `json:"file_name"` // The name of the file, such as people.csv. The format is detected from the content.
 	Content  []byte `json:"content"`   // The bytes of the file, in Base64. The file can have at most 16 MiB and 100,000 rows.
 	DryRun   bool   `json:"dry_run,omitempty"`
-	// The name of the import. To update people whom you imported earlier, you must use the same name as before. The default is derived from
-	// the field `file_name`, or from the name of the Keycloak realm.
+	// The name of the import. By default, the file continues the earlier import that has most of its people. Otherwise the name is derived
+	// from the field `file_name`. A Keycloak realm's default is the realm's name.
 	Name string `json:"name,omitempty"`
 	// What to do with a row whose name is already in use. "skip" (the default) leaves the row out. "rename" imports the row under another
 	// name. "fail" refuses the whole file.
@@ -80,8 +92,10 @@ type ImportFileRequest struct {
 	VerifyAddresses bool `json:"verify_addresses,omitempty"`
 	// Set to true to let the file add people to protected roles and groups, such as those of administrators. Otherwise such a row is refused.
 	Administrators bool `json:"administrators,omitempty"`
-	// How many people the import may suspend because their rows can't be read. With 0, the limit is 10% of up to 1,000 imported people, 5% of
-	// more than 2,000, and at least 3.
+	// Set to true if the file has everybody. The import's other people are then suspended until their rows return.
+	SuspendMissing bool `json:"suspend_missing,omitempty"`
+	// How many people the import may suspend because their rows are unreadable or missing. With 0, the limit is 10% of up to 1,000 imported
+	// people, 5% of more than 2,000, and at least 3.
 	MostSuspended int `json:"most_suspended,omitempty"`
 }
 
@@ -94,9 +108,15 @@ type ImportFileReport struct {
 	// Whether this run continued an earlier, unfinished import of the file. This report does not count the rows that were imported earlier.
 	Resumed  bool `json:"resumed"`
 	Finished bool `json:"finished"`
-	// The name of an earlier import that seems to have used the same file. For example, you imported "people.csv" and now send "people
-	// (1).csv". To update the people who were imported earlier, repeat the request with this name in the field `name`.
+	// The name of an earlier import that has some of the file's people, but not most of them. To update these people, repeat the request
+	// with this name in the field `name`.
 	EarlierImport string `json:"earlier_import,omitempty"`
+	// How many people of the import still had access, but have no row in this file. A resumed run doesn't count them.
+	Missing int `json:"missing,omitzero"`
+	// The names of the organizations that the import creates.
+	NewOrganizations []string `json:"new_organizations,omitempty"`
+	// How many existing people join, change or leave an organization.
+	Moved int `json:"moved,omitzero"`
 	// The columns of a CSV, Excel or JSON file. You can map each column to any user field in the list `fields`.
 	Columns []ImportColumn `json:"columns,omitempty"`
 	Fields  []string       `json:"fields,omitempty"`

@@ -2,28 +2,30 @@ package importer
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/importer/schema"
 	"github.com/keystone-auth/keystone/internal/manage/importfile"
 )
 
 // ImportFile sends a file to the cluster, with the retries of a database import. It ignores the options Name, Sessions,
 // RateLimits and Note. The name comes from the file, and the notes about rows go to note, which may be nil.
 func ImportFile(ctx context.Context, file *importfile.File, o Options, note func(api.ImportFileNote) error) (api.ImportFileReport, error) {
-	o.Name = file.Source()
 	if o.Say == nil {
 		o.Say = func(string) {}
 	}
 
 	run := importfile.Run{
-		OnConflict:    o.OnConflict,
-		Batch:         o.Batch,
-		DryRun:        o.DryRun,
-		Restart:       o.Restart,
-		MostSuspended: o.MostSuspended,
-		Note:          note,
+		OnConflict:     o.OnConflict,
+		Batch:          o.Batch,
+		DryRun:         o.DryRun,
+		Restart:        o.Restart,
+		MostSuspended:  o.MostSuspended,
+		SuspendMissing: o.FileIsComplete,
+		Note:           note,
 	}
 
 	run.CountSignIns = o.FileOutcome != nil
@@ -43,8 +45,6 @@ func ImportFile(ctx context.Context, file *importfile.File, o Options, note func
 type fileSender struct{ *Sender }
 
 func (s fileSender) Cursor(ctx context.Context, source string) (string, error) {
-	own := s.Options.Name
-	defer func() { s.Options.Name = own }()
 	s.Options.Name = source
 	state, err := s.Ask(ctx)
 	s.Waits = s.Options.Patience
@@ -55,7 +55,16 @@ func (s fileSender) Forget(ctx context.Context, source string) error {
 	return s.WithRetries(ctx, func(ctx context.Context, c *client.Client) error { return c.ForgetImport(ctx, source) })
 }
 
+func (s fileSender) Users(ctx context.Context, source, after string) (page api.ImportedRows, err error) {
+	err = s.WithRetries(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		page, err = c.ImportedRows(ctx, source, schema.Users.Kind, after)
+		return err
+	})
+	return page, s.Refusal(err)
+}
+
 func (s fileSender) Import(ctx context.Context, r api.ImportRequest) (api.ImportResponse, error) {
+	s.Options.Name = r.Source
 	s.State.Cursor = r.After
 	s.Options.OnConflict = r.OnConflict
 	s.Options.DryRun = r.DryRun
@@ -67,7 +76,9 @@ func (s fileSender) Import(ctx context.Context, r api.ImportRequest) (api.Import
 
 	s.Options.FileOutcome.addChanges(answer)
 	if r.CountSignIns {
-		s.Options.FileOutcome.addBatch(len(r.Users)+r.Partial.Refused, r.Users, answer)
+		isPostponed := func(u api.ImportUser) bool { return slices.Contains(answer.Postponed, u.ID) }
+		users := slices.DeleteFunc(r.Users, isPostponed)
+		s.Options.FileOutcome.addBatch(len(users)+r.Partial.Refused, users, answer)
 	}
 	return answer, nil
 }

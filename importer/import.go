@@ -35,6 +35,8 @@ type Options struct {
 	MostSuspended int
 	// KeepMissing keeps an import from suspending the users and clients of earlier runs whose rows are gone.
 	KeepMissing bool
+	// FileIsComplete makes ImportFile suspend the users who are missing in the file.
+	FileIsComplete bool
 	// ConfirmsCopy makes the cluster remember [Source.Location] as the place to which the source has moved.
 	ConfirmsCopy bool
 	// FileOutcome, if not nil, is filled by ImportFile. For a database, see Report.Outcome.

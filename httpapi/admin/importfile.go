@@ -43,9 +43,10 @@ func (a *API) importFile(ctx context.Context, x *engine.Exchange, r api.ImportFi
 	if err == nil {
 		defer file.Close()
 		report, err = file.Import(ctx, thisNode{a, x}, importfile.Run{
-			OnConflict:    r.OnConflict,
-			DryRun:        r.DryRun,
-			MostSuspended: r.MostSuspended,
+			OnConflict:     r.OnConflict,
+			DryRun:         r.DryRun,
+			MostSuspended:  r.MostSuspended,
+			SuspendMissing: r.SuspendMissing,
 		})
 	}
 
@@ -111,4 +112,17 @@ func (n thisNode) Forget(ctx context.Context, source string) error {
 
 func (n thisNode) Import(ctx context.Context, r api.ImportRequest) (api.ImportResponse, error) {
 	return n.api.importBatch(ctx, n.x, r)
+}
+
+func (n thisNode) Users(ctx context.Context, source, after string) (page api.ImportedRows, err error) {
+	from, _ := iam.ParseID(after) // zero for the first page
+	records, last, err := n.api.Accounts.ImportedRows(ctx, source, iam.ImportUser, from)
+
+	for i := range records {
+		page.IDs = append(page.IDs, records[i].ID.String())
+	}
+	if !last.IsZero() {
+		page.Next = last.String()
+	}
+	return page, err
 }

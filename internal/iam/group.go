@@ -50,6 +50,14 @@ const (
 // GroupMark comes before the name of a group in claims where the name alone would pass for a role. No role can have a slash.
 const GroupMark = "group/"
 
+// CutGroupMark returns a name without its GroupMark, which may be in any letter case.
+func CutGroupMark(name string) (rest string, hasMark bool) {
+	if len(name) > len(GroupMark) && strings.EqualFold(name[:len(GroupMark)], GroupMark) {
+		return name[len(GroupMark):], true
+	}
+	return name, false
+}
+
 // CheckGroupName says what is wrong with the name of a group.
 func CheckGroupName(name string) error {
 	return cmp.Or(

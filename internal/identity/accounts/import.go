@@ -106,6 +106,8 @@ func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm
 		out.Restricted += one.Restricted
 		out.Suspended += one.Suspended
 		out.AtBrake += one.AtBrake
+		out.Moved += one.Moved
+		out.NewOrganizations = append(out.NewOrganizations, one.NewOrganizations...)
 		out.Notes = append(out.Notes, one.Notes...)
 		out.Revoked = out.Revoked || one.Revoked
 	}

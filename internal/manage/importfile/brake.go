@@ -9,7 +9,7 @@ import (
 // countSuspensions returns how many users the whole file would suspend, so that the cluster can apply its limit on
 // suspensions (the brake) from the first batch on.
 func (f *parsedFile) countSuspensions(ctx context.Context, to Cluster, o Run) (int, error) {
-	if len(f.repeated) == 0 { // no row is refused
+	if !f.hasUnreadable {
 		return 0, nil
 	}
 

@@ -108,9 +108,9 @@ func (r *row) set(field, value string) {
 	case fieldLocale:
 		r.setLocale(value)
 	case fieldOrganization:
-		u.Organization = &value
+		r.setOrganization(value)
 	case fieldOrgTitle:
-		u.OrganizationTitle = &value
+		u.OrganizationTitle = cmp.Or(optional(value), u.OrganizationTitle, &value)
 	case fieldOutsider:
 		u.Outsider = r.readBool(field, value)
 	case fieldMemberOf:

@@ -71,8 +71,11 @@ var synonyms = []struct{ field, clear, vague string }{
 	{fieldLocale, "locale preferredlanguage", "language lang sprache langue idioma"},
 	{fieldRoles, "roles role rolle rollen", ""},
 	{fieldGroups, "groups group gruppen gruppe groupes groupe grupos grupo", "teams team"},
-	{fieldOrganization, "organization organisation", ""},
-	{fieldOrgTitle, "organizationtitle organisationtitle", ""},
+	{
+		fieldOrganization, "organization organisation",
+		"organizations organisations organizationid organisationid organizationslug org orgs orgid orgslug tenant tenantid",
+	},
+	{fieldOrgTitle, "organizationtitle organisationtitle", "organizationname organisationname orgname orgtitle tenantname"},
 	{fieldOutsider, "isoutsider", ""},
 	{fieldActive, "isactive active enabled isenabled accountenabled status accountstatus aktiv actif activo", ""},
 	{
@@ -250,6 +253,7 @@ func mapColumns(headers []string, chosen map[string]string) ([]column, error) {
 	}
 
 	findExternalID(columns)
+	findOrganizationKey(columns, certainty)
 	for i, c := range columns {
 		surest[c.field] = max(surest[c.field], certainty[i])
 	}

@@ -46,6 +46,10 @@ type emptyCluster struct{}
 
 func (emptyCluster) Cursor(context.Context, string) (string, error) { return "", nil }
 func (emptyCluster) Forget(context.Context, string) error           { return nil }
+func (emptyCluster) Users(context.Context, string, string) (api.ImportedRows, error) {
+	return api.ImportedRows{}, nil
+}
+
 func (emptyCluster) Import(context.Context, api.ImportRequest) (api.ImportResponse, error) {
 	return api.ImportResponse{}, nil
 }

@@ -69,7 +69,6 @@ type parsedFile struct {
 	encoding textfile.Encoding
 	format   string
 	source   string
-	original string // if the file looks like a copy, the name of the original's import
 	digest   string // of the content and options, because a cursor is valid only for the same file
 	parse    parser
 	columns  []api.ImportColumn
@@ -77,8 +76,10 @@ type parsedFile struct {
 	statusColumns []string
 	// detectedOrganization is for api.ImportPartial.
 	detectedOrganization bool
-	// disabledIn maps a folded username to a line that disables the user.
-	disabledIn map[string]int
+	// isRecognized says that source is the name of an import that has most of the file's people, and not the file's own.
+	isRecognized bool
+	// similarImport is for api.ImportFileReport.EarlierImport.
+	similarImport string
 	survey
 }
 
@@ -89,7 +90,7 @@ type parser func(text io.Reader, emit func(*row) error) error
 func parseFile(content io.ReaderAt, size int64, o Options) (*parsedFile, error) {
 	f := &parsedFile{o: o, content: io.NewSectionReader(content, 0, size)}
 	steps := []func() error{
-		f.checkDateOrder, f.unpack, f.checkEncoding, f.detectFormat, f.name, f.rememberDisabled, f.takeSurvey,
+		f.checkDateOrder, f.unpack, f.checkEncoding, f.detectFormat, f.name, f.takeSurvey,
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -283,7 +284,7 @@ const sourcePrefix = "file-"
 var sourceForm = regexp.MustCompile(fmt.Sprintf(`^[A-Za-z0-9._-]{1,%d}$`, iam.MaxSourceName-len(sourcePrefix)))
 
 // name sets the name of the import, from which the IDs of its rows are derived. A parser may have proposed a name in
-// f.source.
+// f.source, and recognize may replace it.
 func (f *parsedFile) name() error {
 	name := strings.TrimPrefix(f.o.Name, sourcePrefix)
 	if f.o.Name != "" && !sourceForm.MatchString(name) {
@@ -293,12 +294,7 @@ func (f *parsedFile) name() error {
 
 	base := strings.TrimSuffix(f.o.FileName[strings.LastIndexAny(f.o.FileName, `/\`)+1:], ".gz")
 	base = strings.ToLower(cmp.Or(strings.TrimSuffix(base, path.Ext(base)), strings.TrimPrefix(base, ".")))
-	name = cmp.Or(name, f.source)
-	if name == "" && copyMark.MatchString(base) {
-		f.original = sourceOf(copyMark.ReplaceAllString(base, "$1"))
-	}
-
-	name = cmp.Or(name, base)
+	name = cmp.Or(name, f.source, base)
 	if name == "" {
 		return &Error{Reason: "this import needs a name", Option: "name"}
 	}
@@ -306,9 +302,6 @@ func (f *parsedFile) name() error {
 	f.source = sourceOf(name)
 	return nil
 }
-
-// copyMark matches what browsers and file managers add to the name of a second copy.
-var copyMark = regexp.MustCompile(`^(.+?)(?: ?\(\d+\)|[ -]\d{1,2}|(?: -)? copy(?: \d+| \(\d+\))?)$`)
 
 func sourceOf(name string) string {
 	if !sourceForm.MatchString(name) {

@@ -31,7 +31,6 @@ type (
 		Options Options
 	}
 	openResult struct {
-		Source  string
 		Rows    int
 		Refusal *Error
 	}
@@ -43,7 +42,8 @@ type (
 		Report  api.ImportFileReport
 		Refusal *Error
 	}
-	progress struct {
+	usersRequest struct{ Source, After string }
+	progress     struct {
 		Kind string
 		Done int
 	}
@@ -79,9 +79,6 @@ func Open(ctx context.Context, content io.ReaderAt, size int64, o Options) (*Fil
 // Close ends the helper process.
 func (f *File) Close() { f.helper.Close() }
 
-// Source is the name of the import.
-func (f *File) Source() string { return f.opened.Source }
-
 // Rows counts the roles, groups, people and clients of the file.
 func (f *File) Rows() int { return f.opened.Rows }
 
@@ -97,6 +94,7 @@ func (f *File) Import(ctx context.Context, to Cluster, o Run) (api.ImportFileRep
 			"cursor": confined.Offer(func(source string) (string, error) { return to.Cursor(ctx, source) }),
 			"forget": confined.Offer(func(source string) (any, error) { return nil, to.Forget(ctx, source) }),
 			"note":   confined.Offer(func(n api.ImportFileNote) (any, error) { return nil, o.Note(n) }),
+			"users":  confined.Offer(func(r usersRequest) (api.ImportedRows, error) { return to.Users(ctx, r.Source, r.After) }),
 			"batch": confined.Offer(func(r api.ImportRequest) (api.ImportResponse, error) {
 				if err := ctx.Err(); err != nil {
 					return api.ImportResponse{}, err
@@ -139,7 +137,7 @@ func helperFunctions(peer *confined.Peer) confined.Functions {
 				out.Refusal, _ = errors.AsType[*Error](err)
 				return out, err
 			}
-			return openResult{Source: file.source, Rows: file.Rows()}, nil
+			return openResult{Rows: file.Rows()}, nil
 		}),
 		"import": confined.Offer(func(r importRequest) (out importResult, err error) {
 			r.Run.Progress = parent.showProgress
@@ -189,6 +187,10 @@ func (p *parentProcess) Forget(_ context.Context, source string) error {
 
 func (p *parentProcess) Import(_ context.Context, r api.ImportRequest) (api.ImportResponse, error) {
 	return confined.Ask[api.ImportResponse](p.peer, "batch", r)
+}
+
+func (p *parentProcess) Users(_ context.Context, source, after string) (api.ImportedRows, error) {
+	return confined.Ask[api.ImportedRows](p.peer, "users", usersRequest{source, after})
 }
 
 func (p *parentProcess) keepNote(n api.ImportFileNote) error {

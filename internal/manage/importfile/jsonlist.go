@@ -72,6 +72,14 @@ func (s *listSearch) namesPerson(name string) bool {
 	return isLoginField(field)
 }
 
+func (s *listSearch) isPersonObject(object jsonObject) bool {
+	names := slices.Collect(maps.Keys(object))
+	for _, outer := range profileObjects {
+		names = slices.AppendSeq(names, maps.Keys(new(row).fieldsOf(object[outer])))
+	}
+	return slices.ContainsFunc(names, s.namesPerson)
+}
+
 func (s *listSearch) readObject(path []string) error {
 	return s.members(func(name string) error {
 		inner := append(slices.Clip(path), name)
@@ -91,7 +99,7 @@ func (s *listSearch) readObject(path []string) error {
 func (s *listSearch) readList(path []string) error {
 	isFirst := true
 	return s.eachValue(func(v jsontext.Value, _ int) error {
-		if isFirst && slices.ContainsFunc(slices.Collect(maps.Keys(new(row).fieldsOf(v))), s.namesPerson) {
+		if isFirst && s.isPersonObject(new(row).fieldsOf(v)) {
 			s.paths = append(s.paths, path)
 		}
 

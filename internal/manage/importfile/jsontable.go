@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // jsonTable decodes a JSON list into a table. The header has the fields of all entries, and null is an empty cell.
@@ -18,9 +19,10 @@ type jsonTable struct {
 	list   jsonList
 	chosen map[string]string
 
-	names    []string       // the fields of all entries
-	columnOf map[string]int // by the name of a field. Several spellings of a name share a column
-	nested   map[int]string // the path of each column that was chosen inside an object, as in profile.email
+	names     []string       // the fields of all entries
+	inProfile []string       // the paths of the fields in their profileObjects
+	columnOf  map[string]int // by the name of a field. Several spellings of a name share a column
+	nested    map[int]string // the path of each column that was chosen inside an object, as in profile.email
 }
 
 func (f *parsedFile) openJSONList() error {
@@ -41,6 +43,10 @@ func (f *parsedFile) openJSONList() error {
 	}
 
 	isAuth0 := f.format == api.FormatAuth0
+	if !isAuth0 {
+		t.chooseProfileFields()
+	}
+
 	t.makeHeader(func(name string) bool { return isAuth0 && isAuth0Field(name) })
 	if err := t.mapColumns(t.chosenInHeader()); err != nil {
 		return err
@@ -51,6 +57,7 @@ func (f *parsedFile) openJSONList() error {
 		return &Error{
 			Option: "columns",
 			Reason: "the file is JSON, but has no list of objects with the field \"username\" or \"email\". " +
+				"Its fields are " + listOf(slices.Concat(t.names, t.inProfile)) + ". " +
 				"Rename the field that people sign in with, or map it to one of these two",
 		}
 	}
@@ -80,12 +87,61 @@ func (t *jsonTable) learnFields(text io.Reader, leave func(what string)) (signs 
 		}
 		slices.Sort(t.names[before:])
 
+		for _, outer := range profileObjects {
+			if object[outer].Kind() != '{' {
+				continue
+			}
+
+			for name := range new(row).fieldsOf(object[outer]) {
+				if path := outer + "." + name; !slices.Contains(t.inProfile, path) && len(t.inProfile) < maxColumns {
+					t.inProfile = append(t.inProfile, path)
+				}
+			}
+		}
+
 		if len(t.names) > maxColumns {
 			return &Error{Line: line, Reason: fmt.Sprintf("the entries have more than %d different fields", maxColumns)}
 		}
 		return nil
 	})
 	return signs, err
+}
+
+// profileObjects are where Okta and Ory keep a person's names and addresses.
+var profileObjects = []string{"profile", "traits"}
+
+// chooseProfileFields reads the known fields of profileObjects, if the entries have nothing else to sign in with.
+func (t *jsonTable) chooseProfileFields() {
+	slices.Sort(t.inProfile)
+
+	taken := map[string]bool{}
+	for _, name := range slices.Concat(t.names, slices.Collect(maps.Keys(t.chosen))) {
+		field, _ := meaningOf(name, t.chosen)
+		taken[field] = true
+	}
+
+	if taken[fieldUsername] || taken[fieldEmail] {
+		return
+	}
+
+	chosen := map[string]string{}
+	for _, path := range t.inProfile {
+		_, name, _ := strings.Cut(path, ".")
+		_, isChosen := chosenField(path, t.chosen)
+		if m := meanings[plainHeader(name)]; m.field != "" && !m.vague && !taken[m.field] && !isChosen {
+			chosen[path] = m.field
+		}
+	}
+
+	maps.Copy(chosen, t.chosen)
+	t.chosen = chosen
+}
+
+func listOf(names []string) string {
+	const most = 30
+
+	text, _ := iam.TidyText(graphic(strings.Join(names[:min(len(names), most)], ", ")), 600)
+	return text
 }
 
 // makeHeader gives each field a column, unless the format reads that field itself.
@@ -209,7 +265,7 @@ func cellOf(v jsontext.Value, c column) string {
 
 // fitsCell tells whether a column reads an object or a list. Keycloak's API writes each single value as a list.
 func fitsCell(v jsontext.Value, c column) bool {
-	if c.isList() || strings.HasPrefix(c.field, fieldAttributes+".") {
+	if c.isList() || c.field == fieldOrganization || strings.HasPrefix(c.field, fieldAttributes+".") {
 		return true
 	}
 

@@ -65,6 +65,11 @@ type row struct {
 	onlyExpiryUnreadable bool
 	// hasOtherDateOrder says that a date fits only the order of day and month that was not chosen.
 	hasOtherDateOrder bool
+
+	hasClusterNames bool // prepare has renamed its roles and groups
+	sharesEmail     bool // another person's row has the same address
+	changesNothing  bool // the row is refused, and can't even take access away
+	isOperators     bool // a group that is not just the name of some organizations' own groups
 }
 
 // refuse marks the row as refused. Only the first reason is kept.
@@ -74,8 +79,13 @@ func (r *row) refuseByRule(rule iam.Rule, field, reason string) {
 	r.unreadable = r.unreadable || !onlyDescribes(field)
 	r.onlyExpiryUnreadable = r.onlyExpiryUnreadable && onlyDescribes(field)
 	r.statusUnknown = r.statusUnknown || field == fieldActive
+	r.refuseReadable(iam.FieldError{Field: field, Message: reason, Rule: rule})
+}
+
+// refuseReadable refuses a row without suspending a known person.
+func (r *row) refuseReadable(cause iam.FieldError) {
 	if !r.refused() {
-		r.refusal = iam.FieldError{Field: field, Message: reason, Rule: rule}
+		r.refusal = cause
 	}
 }
 

@@ -3,7 +3,6 @@ package importfile
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -21,6 +20,8 @@ type Cluster interface {
 	Cursor(ctx context.Context, source string) (string, error)
 	Forget(ctx context.Context, source string) error
 	Import(ctx context.Context, r api.ImportRequest) (api.ImportResponse, error)
+	// Users returns a page of the IDs of an import's users.
+	Users(ctx context.Context, source, after string) (api.ImportedRows, error)
 }
 
 // Run says how a file is imported.
@@ -31,12 +32,15 @@ type Run struct {
 	Restart    bool // begin anew, even if the same file was imported in part
 	// MostSuspended is api.ImportRequest.MostSuspended.
 	MostSuspended int
+	// SuspendMissing says that the file has all people of its import.
+	SuspendMissing bool
 	// CountSignIns sets that field in the requests that the report counts.
 	CountSignIns bool
 
 	Progress func(kind string, done int)    `json:"-"` // called after each batch, if set
 	Note     func(api.ImportFileNote) error `json:"-"` // called with every note, also beyond those of the report, if set
 
+	isReported          bool // the run is not just a trial
 	expectedSuspensions int
 	unused              map[namedRow]bool // see findUnused
 }
@@ -53,8 +57,9 @@ const (
 	usualBatch = 1000
 	// batchBytes is how much JSON fits into one log entry, with room for what the node adds to the rows.
 	batchBytes = 160 << 10
-	// A cursor consists of cursorPrefix, the file's digest, and either the number of finished rows or the word "end".
+	// A cursor consists of cursorPrefix, the file's digest, and either the number of finished rows or placeEnd.
 	cursorPrefix = "file "
+	placeEnd     = "end"
 )
 
 // IsCursor tells whether an import's cursor is that of a file.
@@ -63,28 +68,19 @@ func IsCursor(cursor string) bool { return strings.HasPrefix(cursor, cursorPrefi
 // Import sends the file to the cluster. After an error, the report describes what was done until then.
 func (f *parsedFile) Import(ctx context.Context, to Cluster, o Run) (api.ImportFileReport, error) {
 	o.OnConflict, o.Batch = cmp.Or(o.OnConflict, api.ConflictSkip), cmp.Or(o.Batch, usualBatch)
-	var err error
-	if o.expectedSuspensions, err = f.countSuspensions(ctx, to, o); err != nil {
+	if err := f.askCluster(ctx, to, &o); err != nil {
 		return f.newRun(to, o).finish(), err
 	}
 
-	if err = f.checkDetectedOrganization(ctx, to, o); err != nil {
-		return f.newRun(to, o).finish(), err
-	}
-
-	if o.unused, err = f.findUnused(ctx, to, o); err != nil {
-		return f.newRun(to, o).finish(), err
-	}
-
+	o.isReported = true
 	if o.OnConflict == api.ConflictFail {
 		// A batch fails as a whole, but those before it would stay. So the whole file is tried first.
-		trial := f.newRun(to, Run{OnConflict: api.ConflictSkip, Batch: o.Batch, DryRun: true, MostSuspended: o.MostSuspended})
-		trial.o.expectedSuspensions = o.expectedSuspensions
-		trial.o.unused = o.unused
-		if o.DryRun {
-			trial.o.Note, trial.o.Progress = o.Note, o.Progress
-			trial.o.CountSignIns = o.CountSignIns
+		trial := f.newRun(to, o)
+		trial.o.OnConflict, trial.o.DryRun, trial.report.DryRun = api.ConflictSkip, true, true
+		if !o.DryRun {
+			trial.o.Note, trial.o.Progress, trial.o.CountSignIns, trial.o.isReported = nil, nil, false, false
 		}
+
 		if err := trial.all(ctx); err != nil || o.DryRun {
 			return trial.finish(), err
 		}
@@ -94,23 +90,28 @@ func (f *parsedFile) Import(ctx context.Context, to Cluster, o Run) (api.ImportF
 	}
 
 	r := f.newRun(to, o)
-	err = r.all(ctx)
+	err := r.all(ctx)
 	return r.finish(), err
 }
 
-// checkDetectedOrganization tries a repeated import first, so that it stops before anything has changed; see
-// api.ImportPartial.DetectedOrganization.
-func (f *parsedFile) checkDetectedOrganization(ctx context.Context, to Cluster, o Run) error {
-	if !f.detectedOrganization || o.DryRun {
-		return nil
-	}
-	if cursor, err := to.Cursor(ctx, f.source); err != nil || cursor == "" {
+// askCluster finds out what must be known before anything changes.
+func (f *parsedFile) askCluster(ctx context.Context, to Cluster, o *Run) (err error) {
+	if err := f.recognize(ctx, to); err != nil {
 		return err
 	}
 
-	trial := Run{OnConflict: o.conflictRuleOfTrials(), Batch: o.Batch, DryRun: true, MostSuspended: o.MostSuspended}
-	trial.expectedSuspensions = o.expectedSuspensions
-	return f.newRun(to, trial).all(ctx)
+	if f.detectedOrganization {
+		if _, err := f.lookUpSample(ctx, to, true); err != nil {
+			return err
+		}
+	}
+
+	if o.expectedSuspensions, err = f.countSuspensions(ctx, to, *o); err != nil {
+		return err
+	}
+
+	o.unused, err = f.findUnused(ctx, to, *o)
+	return err
 }
 
 // run is one pass of a file to the cluster.
@@ -121,26 +122,33 @@ type run struct {
 	o    Run
 
 	cursor     string
-	skip, done int // rows that an earlier run has imported, and that this one has read
-	seen       map[iam.ID]int
+	skip, done int             // rows that an earlier run has imported, and that this one has read
+	repeated   map[*twins]bool // identical rows whose first one has been read
+	continues  bool            // the import has run before
+	missing    map[string]bool // see listEarlierUsers
+	// postponed are the rows that wait for a name which a later row may free. hasReadAll ends the waiting.
+	postponed  []*row
+	hasReadAll bool
 
 	rows    []*row // of the batch
 	request api.ImportRequest
+	partial api.ImportPartial
 	size    int
 }
 
 func (f *parsedFile) newRun(to Cluster, o Run) *run {
-	r := &run{file: f, to: to, o: o, seen: map[iam.ID]int{}}
+	r := &run{file: f, to: to, o: o, repeated: map[*twins]bool{}}
 	r.report = api.ImportFileReport{
-		Source:     f.source,
-		Format:     f.format,
-		Encoding:   f.encoding.Name,
-		DryRun:     o.DryRun,
-		Columns:    f.columns,
-		LeftBehind: f.leftBehind(),
-		Counts:     []api.ImportCounts{},
-		People:     []api.ImportPerson{},
-		Notes:      []api.ImportFileNote{},
+		Source:        f.source,
+		Format:        f.format,
+		Encoding:      f.encoding.Name,
+		DryRun:        o.DryRun,
+		EarlierImport: f.similarImport,
+		Columns:       f.columns,
+		LeftBehind:    f.leftBehind(),
+		Counts:        []api.ImportCounts{},
+		People:        []api.ImportPerson{},
+		Notes:         []api.ImportFileNote{},
 	}
 	if f.columns != nil {
 		r.report.Fields = Fields()
@@ -152,27 +160,37 @@ func (r *run) all(ctx context.Context) error {
 	if err := r.begin(ctx); err != nil {
 		return err
 	}
+
+	if r.o.isReported && !r.report.Resumed {
+		if err := r.listEarlierUsers(ctx); err != nil {
+			return err
+		}
+	}
+
 	if err := r.file.each(func(one *row) error { return r.take(ctx, one) }); err != nil {
 		return err
 	}
 
-	err := r.send(ctx, "end")
+	r.hasReadAll = true
+	for _, one := range r.postponed {
+		if err := r.enqueue(ctx, one); err != nil {
+			return err
+		}
+	}
+
+	err := r.send(ctx, placeEnd)
+	if err == nil {
+		err = r.settleMissing(ctx)
+	}
+
 	r.report.Finished = err == nil
 	return err
 }
 
+func (r *run) cursorAt(place string) string { return cursorPrefix + r.file.digest + " " + place }
+
 // begin resumes where an earlier run of the same file stopped. Any other file starts at its beginning.
 func (r *run) begin(ctx context.Context) (err error) {
-	if original := r.file.original; original != "" {
-		cursor, err := r.to.Cursor(ctx, original)
-		if err != nil {
-			return err
-		}
-		if cursor != "" {
-			r.report.EarlierImport = strings.TrimPrefix(original, sourcePrefix)
-		}
-	}
-
 	if r.cursor, err = r.to.Cursor(ctx, r.file.source); err != nil || r.cursor == "" {
 		return err
 	}
@@ -180,12 +198,13 @@ func (r *run) begin(ctx context.Context) (err error) {
 		return &Error{Reason: "this import would be named " + strconv.Quote(r.file.source) +
 			", but an import from another kind of source already has that name. Choose another name", Option: "name"}
 	}
-	if r.o.DryRun {
+
+	if r.continues = true; r.o.DryRun {
 		return nil
 	}
 
-	done, same := strings.CutPrefix(r.cursor, cursorPrefix+r.file.digest+" ")
-	if n, err := strconv.Atoi(done); same && err == nil && !r.o.Restart {
+	done, same := strings.CutPrefix(r.cursor, r.cursorAt(""))
+	if n, err := strconv.Atoi(done); same && err == nil && !r.o.Restart && !r.o.SuspendMissing {
 		r.skip, r.report.Resumed = n, true
 		return nil
 	}
@@ -195,24 +214,35 @@ func (r *run) begin(ctx context.Context) (err error) {
 }
 
 func (r *run) take(ctx context.Context, one *row) error {
-	r.keepDisabledOut(one)
 	if r.file.o.VerifyAddresses && one.user.Email != "" {
 		one.user.Verified, one.user.MustConfirm = true, false
 	}
 
-	r.refuseTwin(one)
-	if r.done < r.skip || r.o.unused[namedRow{one.kind, one.name}] {
-		r.done++
-		return nil
+	r.settleTwin(one)
+	r.file.organizations.refuseUnclearKey(one)
+
+	var err error
+	if r.done >= r.skip && !r.o.unused[namedRow{one.kind, one.name}] {
+		err = r.enqueue(ctx, one)
 	}
 
+	r.done++
+	return err
+}
+
+// enqueue adds a row to the batch, which it sends first if it is full.
+func (r *run) enqueue(ctx context.Context, one *row) error {
 	if len(r.rows) > 0 && (r.rows[0].kind != one.kind || len(r.rows) >= r.o.Batch || r.size > batchBytes) {
-		if err := r.send(ctx, strconv.Itoa(r.done)); err != nil {
+		place := strconv.Itoa(r.done)
+		if len(r.postponed) > 0 { // a resumed run would skip these rows, so it must begin anew
+			place += " with " + strconv.Itoa(r.countsOf(kindUser).Read) + " done"
+		}
+
+		if err := r.send(ctx, place); err != nil {
 			return err
 		}
 	}
 
-	r.done++
 	r.rows = append(r.rows, one)
 	if one.refused() {
 		r.addRefused(one)
@@ -227,40 +257,6 @@ func (r *run) take(ctx context.Context, one *row) error {
 	encoded, err := json.Marshal(wire)
 	r.size += len(encoded)
 	return err
-}
-
-// refuseTwin refuses a row that repeats an earlier one. The cluster would take it for an update, and a dry run would not notice.
-func (r *run) refuseTwin(one *row) {
-	if one.refused() {
-		return
-	}
-
-	names := [][2]string{{fieldID, one.id}}
-	if one.kind == kindUser && r.o.OnConflict != api.ConflictRename {
-		names = [][2]string{{fieldUsername, one.user.Username}, {fieldEmail, one.user.Email}, names[0]}
-	}
-
-	var keys []iam.ID
-	for _, name := range names {
-		if name[1] == "" {
-			continue
-		}
-
-		key := twinKey(name[0], name[1])
-		if line, taken := r.seen[key]; taken {
-			if one.key == "" && name[0] == fieldID {
-				name[0] = fieldUsername // the ID is derived from the username
-			}
-			one.refuseByRule(iam.RuleDuplicate, name[0], fmt.Sprintf("is the same as in line %d", line))
-			return
-		}
-
-		keys = append(keys, key)
-	}
-
-	for _, key := range keys {
-		r.seen[key] = one.line
-	}
 }
 
 // add puts a row into the request, and returns it as it is sent.
@@ -288,25 +284,34 @@ func (r *run) add(one *row) (any, error) {
 	}
 
 	user := one.sentUser()
+	if one.sharesEmail {
+		r.partial.SharedEmails = append(r.partial.SharedEmails, user.Email)
+	}
+
 	r.request.Users = append(r.request.Users, user)
 	return user, nil
 }
 
 // send imports the current batch. place is the position in the file after the batch, for the cursor.
 func (r *run) send(ctx context.Context, place string) error {
-	request, rows := r.request, r.rows
-	r.request, r.rows, r.size = api.ImportRequest{}, nil, 0
+	request, partial, rows := r.request, r.partial, r.rows
+	r.request, r.partial, r.rows, r.size = api.ImportRequest{}, api.ImportPartial{}, nil, 0
+
 	request.Source, request.OnConflict, request.DryRun, request.IgnoreRateLimits = r.file.source, r.o.OnConflict, r.o.DryRun, true
 	request.MostSuspended = r.o.MostSuspended
 	request.ExpectedSuspensions = r.o.expectedSuspensions
 	request.CountSignIns = r.o.CountSignIns && len(rows) > 0 && rows[0].kind == kindUser
-	request.After, request.Cursor = r.cursor, cursorPrefix+r.file.digest+" "+place
-	request.Partial = &api.ImportPartial{
-		Fields:        slices.Sorted(maps.Keys(r.file.provided)),
-		StatusColumns: r.file.statusColumns,
-		DefinesGroups: r.file.definesGroups,
-	}
-	request.Partial.DetectedOrganization = r.file.detectedOrganization
+	request.After, request.Cursor = r.cursor, r.cursorAt(place)
+
+	partial.Fields = slices.Sorted(maps.Keys(r.file.provided))
+	partial.StatusColumns = r.file.statusColumns
+	partial.DefinesGroups = r.file.definesGroups
+	partial.DetectedOrganization = r.file.detectedOrganization
+	partial.IDsCountLines = r.file.idsCountLines
+	partial.Recognized = r.file.isRecognized
+	partial.MayPostpone = r.continues && !r.hasReadAll && !r.o.DryRun
+	request.Partial = &partial
+
 	if r.file.o.Administrators {
 		request.Administrators = new(true)
 	}
@@ -321,12 +326,27 @@ func (r *run) send(ctx context.Context, place string) error {
 	}
 
 	answer, err := r.to.Import(ctx, request)
-	if err != nil || len(rows) == 0 {
+	if err != nil {
 		return err
 	}
+	if r.cursor = answer.Cursor; len(rows) == 0 {
+		return nil
+	}
 
-	r.cursor = answer.Cursor
-	for _, note := range r.count(rows, answer) {
+	for _, id := range answer.UserIDs {
+		delete(r.missing, id)
+	}
+
+	kind := rows[0].kind
+	rows = slices.DeleteFunc(rows, func(one *row) bool {
+		waits := slices.Contains(answer.Postponed, one.id)
+		if waits {
+			r.postponed = append(r.postponed, one)
+		}
+		return waits
+	})
+
+	for _, note := range r.count(kind, rows, answer) {
 		if r.o.Note == nil {
 			break
 		}
@@ -336,7 +356,7 @@ func (r *run) send(ctx context.Context, place string) error {
 	}
 
 	if r.o.Progress != nil {
-		r.o.Progress(rows[0].kind, r.done)
+		r.o.Progress(kind, r.done)
 	}
 	return nil
 }

@@ -3,14 +3,11 @@ package importfile
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/wire/accountstate"
 )
 
@@ -102,34 +99,6 @@ func (r *row) setDirectoryState(s accountstate.State) {
 // saysDisabled tells whether the file says that a user is disabled, even if the row is refused for another reason.
 func (r *row) saysDisabled() bool {
 	return r.kind == kindUser && !r.user.Active && slices.Contains(r.provided, fieldActive) && !r.statusUnknown
-}
-
-// rememberDisabled makes the parser record who is disabled in which line. A file can name a user twice, and only one row is imported.
-func (f *parsedFile) rememberDisabled() error {
-	parse := f.parse
-	f.disabledIn = map[string]int{}
-	f.parse = func(text io.Reader, emit func(*row) error) error {
-		return parse(text, func(r *row) error {
-			if name := cmp.Or(r.user.Username, r.user.Email); name != "" && r.saysDisabled() {
-				f.disabledIn[iam.Fold(name)] = r.line
-			}
-			return emit(r)
-		})
-	}
-	return nil
-}
-
-// keepDisabledOut makes sure that a row which is refused does not hide that its user is disabled.
-func (r *run) keepDisabledOut(one *row) {
-	line, isDisabled := r.file.disabledIn[iam.Fold(one.user.Username)]
-	switch {
-	case one.kind != kindUser || !isDisabled:
-	case one.refused() && one.saysDisabled():
-		one.refusal.Message += ". The file says that this user is disabled, but the row was not imported. If the user exists in Keystone and is still enabled, disable the account yourself"
-	case one.user.Active && r.o.OnConflict != api.ConflictRename: // with rename, the two rows are two people
-		one.user.Active = false
-		one.note(fieldActive, fmt.Sprintf("was set to false, because line %d has the same username and says that this user is disabled", line))
-	}
 }
 
 const notPeople = "entries that are not people, such as contacts, computers and folders"

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,8 +28,13 @@ type survey struct {
 	groups   catalog
 	provided map[string]bool
 	left     map[string]int
-	// repeated has the IDs and usernames of invalid rows, and says whether a valid row with the same one follows.
-	repeated map[iam.ID]bool
+
+	sample        sample
+	twins         map[twinKey]*twins
+	organizations keySpellings
+
+	hasUnreadable bool // some row may suspend its user
+	idsCountLines bool // the external IDs are numbers, and none is higher than the number of rows
 
 	definesGroups bool // the file defines its groups, rather than only naming them
 }
@@ -56,7 +63,9 @@ func (c *catalog) add(r *row) (first *row) {
 }
 
 func (f *parsedFile) takeSurvey() error {
-	f.provided, f.repeated, f.roles.byFileName = map[string]bool{}, map[iam.ID]bool{}, map[string]*row{}
+	f.provided, f.roles.byFileName, f.organizations = map[string]bool{}, map[string]*row{}, keySpellings{}
+	search, highestID := newTwinSearch(), 0
+
 	var undecided doubts
 	var hasPosix, hasHashes, someLackUserRole bool
 	err := f.parse(f.text(), func(r *row) error {
@@ -90,7 +99,13 @@ func (f *parsedFile) takeSurvey() error {
 
 		if r.kind == kindUser || r.kind == kindClient {
 			f.rows++
-			f.noteRepetition(r)
+			f.hasUnreadable = f.hasUnreadable || r.unreadable
+			search.add(f.twinKeys(r))
+		}
+		if r.kind == kindUser {
+			f.sample.add(r)
+			f.organizations.add(r.organization())
+			highestID = max(highestID, lineNumberIn(r.user.ExternalID))
 		}
 
 		switch {
@@ -110,6 +125,8 @@ func (f *parsedFile) takeSurvey() error {
 			"To prevent that, rename the role in the file")
 	}
 
+	f.idsCountLines = highestID > 0 && highestID <= f.rows
+	f.groups.rows = slices.DeleteFunc(f.groups.rows, func(g *row) bool { return !g.isOperators && !f.definesGroups })
 	f.groups.parentsFirst()
 	for _, g := range f.groups.rows {
 		if g.isPosix || (hasPosix && !f.definesGroups) {
@@ -117,10 +134,24 @@ func (f *parsedFile) takeSurvey() error {
 		}
 	}
 
-	if err == nil && f.Rows() == 0 {
+	if err != nil {
+		return err
+	}
+	if f.Rows() == 0 {
 		return &Error{Reason: "the file was read as " + f.format + ", but contains no users"}
 	}
-	return err
+	return f.compareTwins(search)
+}
+
+// lineNumberIn returns 0 for an empty ID, and more than any file has lines for an ID that is not a number.
+func lineNumberIn(id string) int {
+	if id == "" {
+		return 0
+	}
+	if n, err := strconv.Atoi(id); err == nil {
+		return n
+	}
+	return math.MaxInt
 }
 
 func (r *row) lacksUserRole() bool {
@@ -173,13 +204,13 @@ func (f *parsedFile) prepare(r *row) {
 	}
 
 	r.roles = renamed(r.roles, func(name string) *row { return f.role(&row{line: r.line, kind: kindRole, name: name}) })
-	r.groups = renamed(r.groups, func(name string) *row {
-		return f.groups.add(&row{
-			line: r.line,
-			kind: kindGroup,
-			name: name,
-		})
+	r.groups = renamedGroups(r.groups, func(name string, isFull bool) *row {
+		g := f.groups.add(&row{line: r.line, kind: kindGroup, name: name})
+		g.isOperators = g.isOperators || isFull || r.organization() == ""
+		return g
 	})
+
+	r.hasClusterNames = true
 	if r.kind == kindGroup {
 		*f.groups.add(r), f.definesGroups = *r, true // a member may have named it before
 	}
@@ -194,6 +225,19 @@ func renamed(names []string, find func(string) *row) []string {
 	}
 	slices.Sort(here)
 	return slices.Compact(here)
+}
+
+// renamedGroups is renamed for groups, whose names keep their iam.GroupMark. A full name means the same for everybody.
+func renamedGroups(names []string, find func(name string, isFull bool) *row) []string {
+	return renamed(names, func(written string) *row {
+		name, hasMark := iam.CutGroupMark(written)
+		if hasMark {
+			return &row{name: iam.GroupMark + find(name, true).name}
+		}
+
+		_, _, isFull := iam.SplitOrganizationGroup(name)
+		return find(name, isFull)
+	})
 }
 
 // roleKey returns the key that distinguishes a role from the others in the file.

@@ -182,6 +182,9 @@ func (t *table) row(entry record) *row {
 
 	r.user.NullStatus = entry.object != nil && hasNullStatus(t.columns, values)
 	r.fill(t.columns, values)
+	if t.separator != "" {
+		r.refuseShortRow(t.columns[min(len(cells), len(t.columns)):])
+	}
 	if t.readRest != nil && r.kind == kindUser {
 		t.readRest(r, entry.object)
 	}
@@ -206,6 +209,21 @@ func (t *table) row(entry record) *row {
 		r.user.Email = name
 	}
 	return r
+}
+
+// refuseShortRow refuses a row of a CSV file that ends before a column whose empty cell would give access.
+func (r *row) refuseShortRow(lacking []column) {
+	for _, c := range lacking {
+		reason := fmt.Sprintf("is missing, because the row ends before the column %q. "+
+			"If the cell is meant to be empty, add the separators", printable(c.header))
+
+		switch {
+		case c.field == fieldOrganization:
+			r.refuseOrganization(reason)
+		case c.field == fieldOutsider, c.field != "" && slices.Contains(restrictionFields, c.field):
+			r.refuseReadable(iam.FieldError{Field: c.field, Message: reason})
+		}
+	}
 }
 
 // unescape removes the escapes that keep a spreadsheet from evaluating a cell: ="007", and a leading apostrophe. Some

@@ -2,6 +2,7 @@ package importfile
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -22,14 +23,22 @@ type tally struct {
 	conflict *Error          // about the first row whose name is taken
 }
 
-// count adds a batch, whose rows are all of one kind, to the report. It returns the notes on these rows.
-func (t *tally) count(rows []*row, answer api.ImportResponse) (notes []api.ImportFileNote) {
-	at := slices.IndexFunc(t.report.Counts, func(c api.ImportCounts) bool { return c.Kind == rows[0].kind })
+func (t *tally) countsOf(kind string) *api.ImportCounts {
+	at := slices.IndexFunc(t.report.Counts, func(c api.ImportCounts) bool { return c.Kind == kind })
 	if at < 0 {
-		at, t.report.Counts = len(t.report.Counts), append(t.report.Counts, api.ImportCounts{Kind: rows[0].kind})
+		at, t.report.Counts = len(t.report.Counts), append(t.report.Counts, api.ImportCounts{Kind: kind})
 	}
+	return &t.report.Counts[at]
+}
 
-	c := &t.report.Counts[at]
+// count adds a batch, whose rows are all of one kind, to the report. It returns the notes on these rows.
+func (t *tally) count(kind string, rows []*row, answer api.ImportResponse) (notes []api.ImportFileNote) {
+	t.report.Moved += answer.Moved
+	t.report.NewOrganizations = slices.AppendSeq(t.report.NewOrganizations, maps.Values(answer.NewOrganizations))
+	slices.Sort(t.report.NewOrganizations)
+	t.report.NewOrganizations = slices.Compact(t.report.NewOrganizations) // each batch of a dry run creates them again
+
+	c := t.countsOf(kind)
 	c.Read += len(rows)
 	c.Created += answer.Created
 	c.Updated += answer.Updated

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // Roles and groups are imported before their members, whom the cluster may then refuse. So a dry run first finds an
@@ -20,7 +21,10 @@ func membershipsOf(user *row) (all []namedRow) {
 		all = append(all, namedRow{kindRole, name})
 	}
 	for _, name := range user.groups {
-		all = append(all, namedRow{kindGroup, name})
+		name, hasMark := iam.CutGroupMark(name)
+		if _, _, isFull := iam.SplitOrganizationGroup(name); isFull || hasMark || user.organization() == "" {
+			all = append(all, namedRow{kindGroup, name})
+		}
 	}
 	return all
 }
@@ -62,8 +66,6 @@ func (f *parsedFile) findUnused(ctx context.Context, to Cluster, o Run) (map[nam
 		case slices.ContainsFunc(membershipsOf(one), func(named namedRow) bool { return unused[named] }):
 			return trial.take(ctx, one)
 		}
-
-		trial.refuseTwin(one) // so that a later twin is known
 		return nil
 	})
 
@@ -71,7 +73,7 @@ func (f *parsedFile) findUnused(ctx context.Context, to Cluster, o Run) (map[nam
 	case errors.Is(err, allUsed):
 		return nil, nil
 	case err == nil && len(trial.rows) > 0:
-		err = trial.send(ctx, "end")
+		err = trial.send(ctx, placeEnd)
 	}
 	return unused, err
 }

@@ -42,6 +42,7 @@ func (f *parsedFile) openWorkbook() (err error) {
 		UnzipSizeLimit:    maxWorkbookBytes,
 		UnzipXMLSizeLimit: maxWorkbookBytes,
 		ShortDatePattern:  "yyyy-mm-dd",
+		CultureInfo:       excelize.CultureNameEnUS, // without one, the date formats of East Asia show as numbers
 	})
 	if err != nil {
 		return errNotWorkbook

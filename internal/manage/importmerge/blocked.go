@@ -44,24 +44,6 @@ func blockedAccounts(r api.ImportRequest) (blocked []fsm.BlockedAccount, err err
 	return blocked, nil
 }
 
-// withEarlierIDs gives blocked users the IDs that keepEarlierID has found for them.
-func (s settledRows) withEarlierIDs(blocked []fsm.BlockedAccount) []fsm.BlockedAccount {
-	earlier := map[fsm.ImportedKey]iam.ID{}
-	for here, sent := range s.sentIDs {
-		if here != sent { // keepEarlierID has checked both
-			sentID, _ := iam.ParseID(sent)
-			earlier[fsm.ImportedKey{Kind: iam.ImportUser, ID: sentID}], _ = iam.ParseID(here)
-		}
-	}
-
-	for i, account := range blocked {
-		if id, found := earlier[account.ImportedKey]; found {
-			blocked[i].ID = id
-		}
-	}
-	return blocked
-}
-
 // addRefusedUsers adds the refused rows, which may only take access away. It skips users who have another row in the
 // batch. A blocked user's row is added only if it names its unreadable fields.
 func (in *incomingBatch) addRefusedUsers(users []api.ImportUser) {

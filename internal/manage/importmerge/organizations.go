@@ -2,15 +2,19 @@ package importmerge
 
 import (
 	"cmp"
+	"context"
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/resource"
+	"github.com/keystone-auth/keystone/store"
 )
 
 var (
@@ -41,11 +45,11 @@ func NamedOrganization(u api.UserDetails) *fsm.NamedOrganization {
 	}
 	if u.OrganizationTitle != nil {
 		n.Title = cmp.Or(withSingleSpaces(*u.OrganizationTitle), n.Title)
-	}
 
-	// A number as the name would be taken for the key of another tenant.
-	if name := nameFromTitle(n.Title); isOpaque(key) && !isOpaque(name) {
-		n.Name = name
+		// A number as the name would be taken for the key of another tenant.
+		if name := nameFromTitle(*u.OrganizationTitle); !isOpaque(name) {
+			n.Name = name
+		}
 	}
 
 	n.Title, _ = iam.TidyText(n.Title, iam.MaxOrganizationTitle)
@@ -83,22 +87,148 @@ func (p *partialBatch) refuseAccidentalMoves(r *api.ImportRequest) error {
 
 	isMoved := func(u api.ImportUser) bool {
 		id, _ := iam.ParseID(u.ID)
-		stored, exists := p.storedUser(id)
-		if !exists || !stored.Organization.IsZero() {
+		a := p.account(id)
+		if a.Username == "" || a.record.Source != p.source || !a.Organization.IsZero() || u.Organization == nil {
 			return false
 		}
 
-		record := p.storedRecord(iam.ImportUser, id)
 		named := NamedOrganization(u.UserDetails)
-		return named.MovesSince(record) && !named.IsNone()
+		return named.MovesSince(a.record) && !named.IsNone() && whyKeyIsUnreadable(*u.Organization) == ""
 	}
-	if !slices.ContainsFunc(r.Users, isMoved) {
+	if !slices.ContainsFunc(r.Users, isMoved) && !slices.ContainsFunc(p.Lookup, isMoved) {
 		return nil
 	}
 
-	return iam.Errorf(iam.Conflict, "The file's column \"organization\" would move people of an earlier import into "+
+	return iam.Errorf(iam.Conflict, "The file's column of organizations would move people of an earlier import into "+
 		"organizations, whose people can use only the applications that admit them. "+
-		"To do that, add --column organization=organization. To ignore the column, add --column organization=")
+		"To do that, add --column COLUMN=organization. To ignore the column, add --column COLUMN=")
+}
+
+// whyKeyIsUnreadable returns "" unless a key may stand for several organizations, or for none.
+func whyKeyIsUnreadable(key string) string {
+	key = strings.TrimSpace(key)
+	isSign := func(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) }
+
+	switch {
+	case key == "":
+	case strings.ContainsAny(key, ";|\n") || strings.ContainsAny(key[:1], "[{"):
+		return "looks like a list or an object, but a person can belong to only one organization. Write only its key"
+	case !strings.ContainsFunc(key, isSign) || slices.Contains(wordsForNone, iam.Fold(key)):
+		return "is not the key of an organization. If the person belongs to none, leave the value empty"
+	}
+	return ""
+}
+
+var wordsForNone = []string{"n/a", "n.a.", "none", "null", "nil", "nan", "undefined", "unknown", "false", "true"}
+
+// settleOrganizations refuses the rows whose organization can't be read, and gives all groups their full names.
+func (s Service) settleOrganizations(ctx context.Context, r *api.ImportRequest, settled *settledRows) error {
+	isExport := r.ExactRoles && r.Partial == nil
+	if isExport || len(r.Users)+len(r.RefusedUsers) == 0 {
+		return nil
+	}
+
+	return s.State.ReadLatest(ctx, func(state *store.Reader) error {
+		finder := &fsm.OrganizationFinder{Reader: state}
+		dropUnreadableKey := func(u *api.ImportUser) (reason string) {
+			if u.Organization == nil || whyKeyIsUnreadable(*u.Organization) == "" {
+				return ""
+			}
+
+			named := NamedOrganization(u.UserDetails)
+			_, isName := state.OrganizationByName(named.Key)
+			if isName || !named.MovesSince(recordOf(state, r.Source, u.ID)) {
+				return ""
+			}
+
+			reason, u.Organization = whyKeyIsUnreadable(*u.Organization), nil
+			return reason
+		}
+
+		r.Users = slices.DeleteFunc(r.Users, func(u api.ImportUser) bool {
+			reason := dropUnreadableKey(&u)
+			if reason != "" {
+				settled.refuse(iam.ImportUser, u.ID, "organization", "", reason)
+				r.RefusedUsers = append(r.RefusedUsers, u)
+			}
+			return reason != ""
+		})
+
+		namesGroups := r.Partial == nil || slices.Contains(r.Partial.Fields, "groups")
+		for _, users := range [][]api.ImportUser{r.Users, r.RefusedUsers} {
+			for i := range users {
+				dropUnreadableKey(&users[i])
+				if namesGroups {
+					UseFullGroupNames(finder, r.Source, &users[i])
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// UseFullGroupNames gives the groups of a row the names that they have here. For an organization's person, "Sales" is
+// the organization's group, and "group/Sales" is the operator's.
+func UseFullGroupNames(finder *fsm.OrganizationFinder, source string, u *api.ImportUser) {
+	if len(u.Groups) == 0 {
+		return
+	}
+
+	prefix, kept := groupPrefix(finder, source, u)
+	fullName := func(name string) string {
+		name = resource.GroupName(name)
+		if _, _, isFull := iam.SplitOrganizationGroup(name); isFull || name == "" {
+			return name
+		}
+		if short, isOperators := iam.CutGroupMark(name); isOperators {
+			return short
+		}
+		if prefix == "" || kept(name) {
+			return name
+		}
+		return prefix + name
+	}
+
+	u.Groups = each(u.Groups, fullName)
+	for i := range u.Memberships {
+		u.Memberships[i].Group = fullName(u.Memberships[i].Group)
+	}
+}
+
+// groupPrefix returns how the groups of a row's organization begin, or "". kept tells whether a name still means the
+// operator's group, because the import has given that membership already.
+func groupPrefix(finder *fsm.OrganizationFinder, source string, u *api.ImportUser) (prefix string, kept func(string) bool) {
+	state := finder.Reader
+	named := NamedOrganization(u.UserDetails)
+	if (named == nil || named.IsNone()) && state.OrganizationCount() == 0 {
+		return "", nil
+	}
+
+	record := recordOf(state, source, u.ID)
+	stored, _ := state.User(record.ID)
+	o, _ := state.Organization(stored.Organization)
+
+	if named.MovesSince(record) {
+		var matches int
+		if o, matches = finder.Find(named); matches != 1 && !named.IsNone() {
+			return iam.Organization{Name: named.Name}.NameOfGroup(""), func(string) bool { return false }
+		}
+	}
+
+	if o.ID.IsZero() {
+		return "", nil
+	}
+
+	// The same list as last time changes nothing, even if a membership was removed here.
+	staysInside := o.ID == stored.Organization
+	row := fsm.ImportedUser{Groups: groupNames(u.Groups)}
+	isAsBefore := staysInside && slices.Contains(row.UnchangedFields(record, nil), "groups")
+
+	return o.NameOfGroup(""), func(name string) bool {
+		g, exists := state.GroupByName(name)
+		terms, _ := stored.RecordedTerms(g.ID)
+		return isAsBefore || (staysInside && exists && terms.Source == iam.SourceImport)
+	}
 }
 
 // namesByID returns nil if there are no organizations.

@@ -19,7 +19,11 @@ type settledRows struct {
 	unchanged, refused int
 	notes              []api.ImportNote
 	sentIDs            map[string]string    // the ID that the caller has sent for each user, by the ID in the batch
-	disabled           []fsm.BlockedAccount // see followDisabling
+	disabled           []fsm.BlockedAccount // see identify
+
+	// These are for api.ImportResponse.
+	userIDs, postponed []string
+	matches            map[string]int
 }
 
 func (s *settledRows) refuse(kind iam.ImportKind, id, field, rule, reason string) {
@@ -38,6 +42,8 @@ func (s *settledRows) refuse(kind iam.ImportKind, id, field, rule, reason string
 // number of refused rows, because the batch has counted them.
 func (s settledRows) addTo(answer api.ImportResponse) api.ImportResponse {
 	answer.Unchanged, answer.Notes = answer.Unchanged+s.unchanged, append(s.notes, answer.Notes...)
+	answer.UserIDs, answer.Postponed, answer.Matches = s.userIDs, s.postponed, s.matches
+
 	for i, n := range answer.Notes {
 		answer.Notes[i].ID = cmp.Or(s.sentIDs[n.ID], n.ID)
 	}
@@ -48,13 +54,14 @@ func (s settledRows) addTo(answer api.ImportResponse) api.ImportResponse {
 type partialBatch struct {
 	*store.Reader
 	settledRows
-	source    string
-	names     *login.NameSearch
-	sourceHas map[string]bool
+	api.ImportPartial
+	source     string
+	onConflict string
+	names      *login.NameSearch
+	sourceHas  map[string]bool
 
-	statusColumns []string
-	stored        map[iam.ID]iam.User              // see storedUser
-	records       map[fsm.ImportedKey]iam.Imported // see storedRecord
+	stored  map[iam.ID]iam.User              // see storedUser
+	records map[fsm.ImportedKey]iam.Imported // see storedRecord
 }
 
 // storedUser reads each user of the batch once.
@@ -89,8 +96,13 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		return settledRows{}, iam.Invalid("partial", "must have a number from 0 to %d in \"refused\". That field counts the unreadable rows that you left out of this batch", iam.MaxImportRows)
 	}
 
+	if len(r.Partial.Lookup)+len(r.Partial.SharedEmails) > iam.MaxImportRows {
+		return settledRows{}, iam.Invalid("partial", "must have at most %d entries in \"lookup\" and \"shared_emails\"", iam.MaxImportRows)
+	}
+
 	p := &partialBatch{source: r.Source, sourceHas: map[string]bool{}, settledRows: settledRows{refused: r.Partial.Refused}}
-	p.statusColumns, p.stored = r.Partial.StatusColumns, map[iam.ID]iam.User{}
+	p.ImportPartial, p.onConflict = *r.Partial, r.OnConflict
+	p.stored, p.matches = map[iam.ID]iam.User{}, map[string]int{}
 	p.records = map[fsm.ImportedKey]iam.Imported{}
 	for _, field := range r.Partial.Fields {
 		p.sourceHas[field] = true
@@ -99,23 +111,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 	err := s.State.ReadLatest(ctx, func(reader *store.Reader) error {
 		p.Reader, p.sentIDs = reader, map[string]string{}
 		p.names = login.NewNameSearch(reader)
-		for _, u := range r.Users {
-			p.sentIDs[u.ID] = u.ID
-		}
-
 		p.identifyUsers(r)
-
-		hasRow := map[string]bool{}
-		for i := range r.RefusedUsers {
-			hasRow[r.RefusedUsers[i].ID] = true
-			p.identify(&r.RefusedUsers[i], r.OnConflict) // a row that it refuses has the ID of no account
-		}
-
-		for _, id := range r.BlockedUsers {
-			if !hasRow[id] {
-				p.keepEarlierID(&api.ImportUser{ID: id}, r.OnConflict) // for withEarlierIDs
-			}
-		}
 
 		r.Roles = slices.DeleteFunc(r.Roles, p.hasRole)
 		r.Groups = slices.DeleteFunc(r.Groups, func(g api.ImportGroup) bool { return p.keepsGroup(g, r.Partial.DefinesGroups) })

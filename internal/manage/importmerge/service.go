@@ -29,16 +29,19 @@ func (s Service) Import(
 		return answer, 0, err
 	}
 
-	blocked, err := blockedAccounts(r)
-	if err != nil {
-		return answer, 0, err
-	}
-
 	settled, err := s.settlePartial(ctx, &r)
 	if err != nil {
 		return answer, 0, err
 	}
 
+	blocked, err := blockedAccounts(r)
+	if err != nil {
+		return answer, 0, err
+	}
+
+	if err := s.settleOrganizations(ctx, &r, &settled); err != nil {
+		return answer, 0, err
+	}
 	if err := s.refuseProtectedGains(ctx, &r, &settled); err != nil {
 		return answer, 0, err
 	}
@@ -61,7 +64,7 @@ func (s Service) Import(
 	in.batch.Restrictions = r.Restrictions
 	in.batch.Refused += settled.refused + len(unreadable)
 	in.notes = append(in.notes, unreadable...)
-	in.batch.Blocked = append(settled.withEarlierIDs(blocked), settled.disabled...)
+	in.batch.Blocked = append(blocked, settled.disabled...)
 	in.addRefusedUsers(r.RefusedUsers)
 	in.nameFields(r)
 

@@ -18,7 +18,7 @@ func (p *partialBatch) keepDisabledByOtherColumns(u *api.ImportUser, stored iam.
 		u.DisabledBy = record.DisabledBy
 		return
 	}
-	if p.statusColumns == nil {
+	if p.StatusColumns == nil {
 		return
 	}
 
@@ -27,7 +27,7 @@ func (p *partialBatch) keepDisabledByOtherColumns(u *api.ImportUser, stored iam.
 		causes = []string{api.UnknownStatusColumn}
 	}
 
-	columns := p.statusColumns
+	columns := p.StatusColumns
 	if u.NullStatus {
 		columns = iam.Without(columns, []string{api.UnknownStatusColumn})
 	}

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/ianaindex"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -29,20 +29,26 @@ type Encoding struct {
 // It passes invalid bytes on, so that Check can tell them from a replacement character that the file really has.
 var UTF8 = Encoding{Name: "utf-8", codec: encoding.Nop}
 
-// Named returns the encoding of a name that browsers know, such as windows-1251 or shift_jis, or of a code page of DOS.
+// Named returns the encoding of a name that browsers or IANA know, such as shift_jis. Both spell the number of a code
+// page in several ways, so cp932 is ms932.
 func Named(name string) (Encoding, bool) {
-	switch name = strings.ToLower(name); name {
-	case "cp850", "ibm850":
-		return Encoding{Name: name, codec: charmap.CodePage850}, true
-	case "cp437", "ibm437":
-		return Encoding{Name: name, codec: charmap.CodePage437}, true
-	}
+	name = strings.ToLower(name)
+	number := strings.TrimPrefix(name, "cp")
 
-	codec, err := htmlindex.Get(name)
-	if name == "" || codec == unicode.UTF8 {
-		return UTF8, true
+	for _, spelling := range []string{name, "windows-" + number, "ms" + number} {
+		codec, err := htmlindex.Get(spelling)
+		if err != nil {
+			codec, _ = ianaindex.IANA.Encoding(spelling) // nil if it is unknown
+		}
+
+		if name == "" || codec == unicode.UTF8 {
+			return UTF8, true
+		}
+		if codec != nil {
+			return Encoding{Name: name, codec: codec}, true
+		}
 	}
-	return Encoding{Name: name, codec: codec}, err == nil
+	return Encoding{Name: name}, false
 }
 
 // byteOrderMarks are the marks that unicode.BOMOverride obeys, by the names of their encodings.

@@ -41,8 +41,8 @@ func Command() *cobra.Command {
 shows who can sign in, and which tables and columns it uses. It never changes the database.
 
 You can also pass a file to --from: CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export. Keystone detects
-the format. An import from a file never deletes users. It updates only users that were created by an earlier import with
-the same --name.
+the format. An import from a file never deletes users. It continues the earlier import that has most of its
+people, or the one in --name, and updates only the users of that import.
 
 You can run the command again at any time, from any machine. An interrupted import continues where it stopped. After a
 complete import, the next run imports only the data that has changed in the source. Changes that you made in Keystone
@@ -64,10 +64,11 @@ gone from the database lose their access until the rows return.`,
 	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
 		"These tokens work only if the cluster uses JWT_ALGORITHM=HS256. Its JWT_SECRET_KEY and JWT_ISSUER must also match the source system's")
 	f.BoolVar(&run.o.RateLimits, "rate-limits", false, rateLimitsUsage)
-	suspendMissing := f.Bool("suspend-missing", true, "suspend the users and clients of earlier runs whose rows are missing in the database")
+	suspendMissing := f.Bool("suspend-missing", true, "suspend the users and clients of earlier runs whose rows are missing in the database. "+
+		"A file may be only a part, so its missing users are suspended only if you add this flag")
 	f.BoolVar(&run.o.Restart, "restart", false, "start from the beginning, even if an earlier run was interrupted")
 	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
-	f.StringVar(&run.o.Name, "name", "", "name of the import (default: derived from the database or the file name). The cluster stores the import's progress under this name")
+	f.StringVar(&run.o.Name, "name", "", "name of the import (default: derived from the database, or from the people in the file, or else from its name). The cluster stores the import's progress under this name")
 	f.StringVar(&batch, "batch", "1000", "number of rows to send in each request, from 1 to 2000")
 	cli.MarkNumbers(f, "batch")
 	f.StringVar(&run.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
@@ -86,6 +87,7 @@ gone from the database lose their access until the rows return.`,
 			return err
 		}
 		run.o.KeepMissing = !*suspendMissing
+		run.o.FileIsComplete = *suspendMissing && f.Changed("suspend-missing")
 		return run.do(cmd)
 	}
 	cmd.AddCommand(importMappingCommand(), importTestLoginCommand(), syncCommand(), verifyCommand())

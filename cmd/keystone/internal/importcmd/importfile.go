@@ -33,7 +33,7 @@ var (
 		"encoding", "column", "date-order", "ignore-unknown-status", "invite", "verify-addresses",
 		"administrators",
 	}
-	databaseFlags = []string{"schema", "mapping", "answer", "sessions", "rate-limits", "suspend-missing", "latest-copy"}
+	databaseFlags = []string{"schema", "mapping", "answer", "sessions", "rate-limits", "latest-copy"}
 )
 
 // fileImport holds the flags for an import from a file.
@@ -188,15 +188,14 @@ func (r *importRun) sendFile(ctx context.Context, cmd *cobra.Command, file *impo
 	r.o.Say = live.Say
 	r.o.Progress = showImportProgress(live)
 
-	var outcome importer.Outcome
-	r.o.FileOutcome = &outcome
+	r.o.FileOutcome = &importer.Outcome{}
 	report, failure := importer.ImportFile(ctx, file, r.o, note)
 	live.End()
 
 	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
 		err = json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	} else if len(report.Counts) > 0 || failure == nil {
-		printFileImport(cmd.OutOrStdout(), report, outcome, r.notes)
+		printFileImport(cmd.OutOrStdout(), report, r.o, r.notes)
 	}
 
 	if failure == nil {
@@ -206,7 +205,7 @@ func (r *importRun) sendFile(ctx context.Context, cmd *cobra.Command, file *impo
 		failure = errors.New("none of the people in the file can be imported: see the reasons above")
 	}
 	if failure == nil && invitations != nil {
-		failure = inviteImported(ctx, r.o.Nodes[0], file.Source(), invitations, cmd.ErrOrStderr())
+		failure = inviteImported(ctx, r.o.Nodes[0], report.Source, invitations, cmd.ErrOrStderr())
 	}
 	if failure == nil && !report.DryRun {
 		failure = refusedFileRowsError(ctx, r.o.Nodes, report)

@@ -33,10 +33,10 @@ func printRows(out io.Writer, header table.Row, rows []table.Row) {
 	t.Render()
 }
 
-func printFileImport(out io.Writer, r api.ImportFileReport, outcome importer.Outcome, notesFile string) {
+func printFileImport(out io.Writer, r api.ImportFileReport, o importer.Options, notesFile string) {
 	fmt.Fprintf(out, "The file was read as %s (encoding: %s). This import is named %q.\n", r.Format, r.Encoding, r.Source)
 
-	printOutcome(out, outcome, r.Resumed || !r.Finished)
+	printOutcome(out, *o.FileOutcome, r.Resumed || !r.Finished)
 	printFileConflicts(out, r)
 
 	refused := 0
@@ -62,6 +62,15 @@ func printFileImport(out io.Writer, r api.ImportFileReport, outcome importer.Out
 	printRows(out, table.Row{"", "read", "created", "updated", "unchanged", "refused"}, counts)
 	printRefusalEffects(out, effectsOfFile(r), r.DryRun)
 	printFileNotes(out, r, notesFile)
+
+	if r.Missing > 0 {
+		advice := " If the file has everybody, add --suspend-missing."
+		if o.FileIsComplete {
+			advice = ""
+		}
+		cli.PrintWrapped(out, "Missing: ", plural.Count(r.Missing, "person of this import has", "people of this import have")+
+			" no row in the file."+advice)
+	}
 
 	if len(r.LeftBehind) > 0 {
 		fmt.Fprintln(out, "The file also has this data, which Keystone does not import:")
@@ -102,7 +111,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, outcome importer.Out
 func printFileConflicts(out io.Writer, r api.ImportFileReport) {
 	switch {
 	case r.EarlierImport != "":
-		fmt.Fprintf(out, "A similar file was imported before, under the import name %[1]q. To update the people from that import, add --name %[1]s.\n", r.EarlierImport)
+		fmt.Fprintf(out, "Some people in this file come from the import %[1]q. To update them, add --name %[1]s.\n", r.EarlierImport)
 	case slices.ContainsFunc(r.Notes, isNameConflict):
 		first := r.Notes[slices.IndexFunc(r.Notes, isNameConflict)]
 		cli.PrintWrapped(out, "Conflict: ", fmt.Sprintf("some names are already in use (example: the %s of %q in line %d). "+

@@ -44,8 +44,10 @@ func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
 	printNames(out, "Roles: ", largestFirst(o.Roles))
 	printNames(out, "Groups: ", largestFirst(o.Groups))
 	printNames(out, "Organizations: ", largestFirst(o.Organizations))
-	printNames(out, fmt.Sprintf("New organizations (%d): ", len(o.NewOrganizations)), slices.Sorted(maps.Values(o.NewOrganizations)))
 
+	if names := slices.Sorted(maps.Values(o.NewOrganizations)); len(names) > 0 { // all of them, because one may be a typo
+		cli.PrintWrapped(out, fmt.Sprintf("New organizations (%d): ", len(names)), strings.Join(names, ", ")+".")
+	}
 	if o.Moved > 0 {
 		cli.PrintWrapped(out, "Change of organization: ", plural.Count(o.Moved, "existing user", "existing users")+".")
 	}
