@@ -99,11 +99,16 @@ func (f *OrganizationFinder) Find(n *NamedOrganization) (_ iam.Organization, mat
 
 // isOnlyNamesake tells whether a text such as "Muller" has found another company, whose name was made from "Müller".
 func (f *OrganizationFinder) isOnlyNamesake(o iam.Organization, n *NamedOrganization) bool {
-	if !n.KeyMayBeTitle || n.Title == "" || o.ID == n.ID {
+	if n.Title == "" || o.ID == n.ID {
 		return false
 	}
 
 	_, hasOwn := f.Reader.Organization(n.ID)
+	if !n.KeyMayBeTitle { // an import names an organization after its title, which may be another's key
+		isImported := o.ID[6]>>4 == n.ID[6]>>4 // only derived IDs have this version of UUID
+		isOther := hasOwn || (isImported && iam.Fold(o.Title) != iam.Fold(n.Title))
+		return isOther && f.Reader.CommandVersion().Has(iam.SixImportRules)
+	}
 	return hasOwn || o.ID == ImportedOrganizationID(o.Title)
 }
 

@@ -117,7 +117,7 @@ func (b *importing) changedReferences(sent iam.Client, was, marks []byte) (chang
 // others, so that it takes no other user's address.
 func (b *importing) takeUserRow(row ImportedUser, last bool) (waits bool, err error) {
 	if !row.Refused {
-		return b.user(row, last)
+		return b.user(b.withOwnGroups(row), last)
 	}
 	if last {
 		b.takeRestOfUser(row)

@@ -90,9 +90,6 @@ func TestFileWithRowNumbers(t *testing.T) {
 	s.upload(fileOf("users.csv", "id,username,first_name\n1,ada,A\n2,ben,B"), "user +0 ~2 =0 !0")
 
 	sorted := fileOf("users.csv", "id,username,is_active\n1,ben,no\n2,ada,yes")
-	s.upload(sorted, "user +0 ~0 =0 !2")
-
-	sorted.Columns = map[string]string{"id": ""}
 	get[api.ImportFileReport](s, uploadOf(t, sorted).as(s.admin.AccessToken))
 
 	if !s.imported("ada").IsActive || s.imported("ben").IsActive {

@@ -115,3 +115,7 @@ func TestEveryStatusWordInBothImporters(t *testing.T) {
 		}
 	}
 }
+
+func (sentStatuses) Users(context.Context, string, string) (api.ImportedRows, error) {
+	return api.ImportedRows{}, nil
+}

@@ -112,6 +112,11 @@ func (r *Row) withNamedFields(c api.ProfileChange) api.ProfileChange {
 // readOrganization sets a user's organization, if the mapping has a column for it. An export names every organization,
 // so its other users have none.
 func (r *Row) readOrganization(u *api.ImportUser) {
+	if r.hasUnclearOrganization {
+		u.Organization = nil
+		return
+	}
+
 	for i, f := range r.Table.Named {
 		switch f.Field {
 		case mapping.OrganizationField:

@@ -343,6 +343,7 @@ func (r *Reader) link(ctx context.Context, conn *pgx.Conn, t *Table, page []*Row
 
 	if t.Spec == schema.Users {
 		r.addTemporaryRoles(page)
+		return r.doubtOrganizations(ctx, conn, t, page)
 	}
 	return nil
 }

@@ -26,7 +26,8 @@ func tidyGroupName(text string) (name, reason string) {
 // Group converts a row of groups.
 func (r *Row) Group() (g api.ImportGroup) {
 	if !r.Table.Reads("details") {
-		return api.ImportGroup{ID: r.id("id", schema.Groups), Name: r.named(), Description: r.text("description")}
+		name, _ := iam.CutGroupMark(r.named())
+		return api.ImportGroup{ID: r.id("id", schema.Groups), Name: name, Description: r.text("description")}
 	}
 	r.decode("details", r.must("details"), &g)
 	g.ID = r.must("id")

@@ -24,7 +24,8 @@ type Row struct {
 	names   []string // the names of the linked roles or scopes
 	unknown int      // links to roles or scopes that don't exist
 
-	namedValues []string // in the order of Table.Named
+	namedValues            []string // in the order of Table.Named
+	hasUnclearOrganization bool     // see doubtOrganizations
 
 	ownName string                 // of a scope, role or group: see namesOf. For an API key, that of its owner
 	groups  []string               // of a user; nil where the mapping has none

@@ -42,16 +42,19 @@ func (v *verifier) group(s *api.ImportGroup, here *iam.Group) (f findings) {
 	return f
 }
 
+func (v *verifier) organizationFinder() *fsm.OrganizationFinder {
+	if v.organizations.Reader != v.now.Reader {
+		v.organizations = fsm.OrganizationFinder{Reader: v.now.Reader}
+	}
+	return &v.organizations
+}
+
 // settleOrganization gives the cluster's details the source's spelling, if both mean the same organization.
 func (v *verifier) settleOrganization(details *api.UserDetails, s *api.ImportUser, here *iam.User) {
 	details.OrganizationTitle = s.OrganizationTitle // it counts only for a new organization
 
-	if v.organizations.Reader != v.now.Reader {
-		v.organizations = fsm.OrganizationFinder{Reader: v.now.Reader}
-	}
-
 	named := importmerge.NamedOrganization(s.UserDetails)
-	o, matches := v.organizations.Find(named)
+	o, matches := v.organizationFinder().Find(named)
 
 	if named != nil && o.ID == here.Organization && (matches == 1 || named.IsNone()) {
 		details.Organization = s.Organization

@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/importer/schema"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/importmerge"
 )
 
 func (v *verifier) scope(s *api.ImportScope, here *iam.Scope) (f findings) {
@@ -87,6 +88,10 @@ func createdUnless(adopted bool, created time.Time) time.Time {
 }
 
 func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
+	if !v.exported {
+		importmerge.UseFullGroupNames(v.organizationFinder(), v.o.Name, s)
+	}
+
 	asAtSource := *s
 	v.countUser(s, *here)
 	v.acceptRenamed("username", &s.Username, here.Username, here.ID)

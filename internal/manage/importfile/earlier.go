@@ -19,8 +19,8 @@ import (
 // sampledUsers is how many people of a file are compared with the cluster's.
 const sampledUsers = 500
 
-// sample chooses people by the digests of their usernames, so that the order of the rows doesn't matter.
-type sample struct {
+// userSample chooses people by the digests of their usernames, so that the order of the rows doesn't matter.
+type userSample struct {
 	users []rankedRow
 	worst uint64 // the highest rank that can still be chosen, or 0 for any
 }
@@ -30,7 +30,7 @@ type rankedRow struct {
 	*row
 }
 
-func (s *sample) add(one *row) {
+func (s *userSample) add(one *row) {
 	digest := sha256.Sum256([]byte(iam.Fold(one.name)))
 	rank := binary.BigEndian.Uint64(digest[:])
 	if one.name == "" || (s.worst != 0 && rank > s.worst) {
@@ -42,7 +42,7 @@ func (s *sample) add(one *row) {
 	}
 }
 
-func (s *sample) chosen() []rankedRow {
+func (s *userSample) chosen() []rankedRow {
 	slices.SortFunc(s.users, func(a, b rankedRow) int { return cmp.Compare(a.rank, b.rank) })
 	s.users = s.users[:min(len(s.users), sampledUsers)]
 	return s.users

@@ -97,3 +97,18 @@ func TestColumnsByLetter(t *testing.T) {
 		}
 	}
 }
+
+func TestEastAsianFiles(t *testing.T) {
+	for _, format := range []int{31, 57} {
+		book := editedWorkbook(t, "username,expires_at\nada,", func(b *excelize.File) {
+			style, _ := b.NewStyle(&excelize.Style{NumFmt: format})
+			b.SetCellValue("Sheet1", "B2", 47848)
+			b.SetCellStyle("Sheet1", "B2", "B2", style)
+		})
+		checkOutcome(t, "a date format", book, read("username,expires_at\nada,2030-12-31", Options{}))
+	}
+
+	if got := read("username\n\x8d\xb2\x93\xa1\n", Options{Encoding: "cp932"}); got != "user 佐藤" {
+		t.Errorf("cp932 is read as %q", got)
+	}
+}

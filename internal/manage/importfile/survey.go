@@ -29,7 +29,7 @@ type survey struct {
 	provided map[string]bool
 	left     map[string]int
 
-	sample        sample
+	sample        userSample
 	twins         map[twinKey]*twins
 	organizations keySpellings
 

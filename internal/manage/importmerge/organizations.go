@@ -200,7 +200,7 @@ func UseFullGroupNames(finder *fsm.OrganizationFinder, source string, u *api.Imp
 func groupPrefix(finder *fsm.OrganizationFinder, source string, u *api.ImportUser) (prefix string, kept func(string) bool) {
 	state := finder.Reader
 	named := NamedOrganization(u.UserDetails)
-	if (named == nil || named.IsNone()) && state.OrganizationCount() == 0 {
+	if (named == nil || named.IsNone()) && len(state.OrganizationsByID(iam.ID{}, 1)) == 0 {
 		return "", nil
 	}
 

@@ -40,6 +40,9 @@ var checks = []check{
 	outsidersHaveOwnAudience,
 	sharedAudiencesNeedAdministrators,
 
+	// Imports
+	importedGroupsAreTheOrganizations,
+
 	// Limits
 	clientRatesAreBounded,
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
 )
 
@@ -80,13 +81,24 @@ func userRecord(u api.User) []string {
 
 	active := strconv.FormatBool(u.IsActive && u.NoAccess == "")
 	record := []string{
-		u.Username, u.Email, u.FirstName, u.LastName, u.DisplayName, active, listCell(u.Groups), listCell(u.Roles),
+		u.Username, u.Email, u.FirstName, u.LastName, u.DisplayName, active, listCell(importableGroups(u)), listCell(u.Roles),
 		lastLogin, u.ID, u.ExternalID,
 	}
 	for i, cell := range record {
 		record[i] = textfile.SpreadsheetText(cell)
 	}
 	return record
+}
+
+// importableGroups marks the operator's groups of an organization's person. An import would take them for its own.
+func importableGroups(u api.User) []string {
+	names := slices.Clone(u.Groups)
+	for i, name := range names {
+		if _, _, isOwn := iam.SplitOrganizationGroup(name); !isOwn && u.Organization != "" {
+			names[i] = iam.GroupMark + name
+		}
+	}
+	return names
 }
 
 // listCell writes a JSON list if a name has a character at which an import would split it.

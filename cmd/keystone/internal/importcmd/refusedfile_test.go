@@ -19,7 +19,7 @@ func TestReportOfARefusedFile(t *testing.T) {
 		}
 
 		var out strings.Builder
-		printFileImport(&out, report, importer.Outcome{}, "")
+		printFileImport(&out, report, importer.Options{FileOutcome: &importer.Outcome{}}, "")
 
 		hasColumns := strings.Contains(out.String(), "Login")
 		endsWithSuspension := strings.HasSuffix(out.String(), "But 1 user was suspended.\n")

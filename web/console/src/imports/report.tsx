@@ -6,7 +6,7 @@ import { count } from "../ui/time";
 const kinds: Record<string, string> = { user: "People", group: "Groups", role: "Roles", client: "Clients" };
 
 function summary({ created, updated, unchanged, refused, suspended = 0, restricted = 0 }: Schemas["ImportCounts"]): string {
-	const parts = Object.entries({ new: created, updated, unchanged, refused, "of them suspended": suspended, "of them with less access": restricted }).filter(([, n]) => n > 0);
+	const parts = Object.entries({ new: created, updated, unchanged, refused, suspended, "of them with less access": restricted }).filter(([, n]) => n > 0);
 	return parts.map(([what, n]) => `${count.format(n)} ${what}`).join(", ");
 }
 
@@ -18,6 +18,10 @@ export function Report({ report }: { report: Schemas["ImportFileReport"] }) {
 				facts={[
 					["File format", `${report.format}, ${report.encoding}`],
 					...report.counts.map((counts): [string, string] => [kinds[counts.kind] ?? counts.kind, summary(counts)]),
+					["Import", report.source],
+					["People who are missing in the file", Boolean(report.missing) && count.format(report.missing ?? 0)],
+					["New organizations", Boolean(report.new_organizations?.length) && report.new_organizations?.join(", ")],
+					["People who change their organization", Boolean(report.moved) && count.format(report.moved ?? 0)],
 					["People without a password", report.without_password > 0 && `${count.format(report.without_password)}. Invite them, so that they can choose a password`],
 					["Not imported", report.left_behind.length > 0 && report.left_behind.map(({ what, count: n }) => <div key={what}>{`${what}: ${count.format(n)}`}</div>)],
 				]}

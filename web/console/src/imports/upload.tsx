@@ -10,7 +10,7 @@ import { counted } from "../ui/time";
 import { EncodingChoice } from "./encoding";
 import { Report } from "./report";
 
-type Options = Pick<Schemas["ImportFileRequest"], "name" | "on_conflict" | "encoding" | "date_order" | "columns" | "ignore_unknown_status" | "verify_addresses" | "administrators" | "most_suspended">;
+type Options = Pick<Schemas["ImportFileRequest"], "name" | "on_conflict" | "encoding" | "date_order" | "columns" | "ignore_unknown_status" | "verify_addresses" | "administrators" | "most_suspended" | "suspend_missing">;
 
 interface Upload {
 	file: File;
@@ -20,11 +20,11 @@ interface Upload {
 
 const largest = 16 * 1024 * 1024;
 
-async function send({ file, options: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended }, dry }: Upload) {
+async function send({ file, options: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended, suspend_missing }, dry }: Upload) {
 	if (file.size > largest) {
 		throw { error_description: "The file is larger than 16 MB. Import it on the command line: keystone import --from FILE" };
 	}
-	return must(call.POST("/api/v1/admin/import/file", { body: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended, file_name: file.name, content: await base64Of(file), dry_run: dry } }));
+	return must(call.POST("/api/v1/admin/import/file", { body: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended, suspend_missing, file_name: file.name, content: await base64Of(file), dry_run: dry } }));
 }
 
 // UploadCard imports a file, and only with the options whose preview is on the screen.
@@ -121,10 +121,20 @@ export function UploadCard() {
 					onChange={({ target }) => preview(file, { ...options, administrators: target.checked })}
 				/>
 			)}
-			{report && at_brake > 0 && <Note tone="warn">So many rows can't be read that it looks like a mistake. {at_brake} of these people keep their access. Correct the file, or choose to suspend them.</Note>}
+			{file && !imported && (Boolean(last?.missing) || options.suspend_missing) && (
+				<Check
+					label="Suspend the people who are missing in this file"
+					name="suspend_missing"
+					hint="Turn this on only if the file has everybody. They lose access until you import their rows again."
+					checked={options.suspend_missing ?? false}
+					disabled={importing}
+					onChange={({ target }) => preview(file, { ...options, suspend_missing: target.checked })}
+				/>
+			)}
+			{report && at_brake > 0 && <Note tone="warn">So many rows are unreadable or missing that it looks like a mistake. {at_brake} of these people keep their access. Correct the file, or choose to suspend them.</Note>}
 			{file && (at_brake > 0 || (!imported && Boolean(options.most_suspended))) && (
 				<Check
-					label="Suspend everybody whose row can't be read"
+					label={options.suspend_missing ? "Suspend everybody whose row is missing or can't be read" : "Suspend everybody whose row can't be read"}
 					name="most_suspended"
 					hint="They lose access at once. If you import valid rows within 30 days, their API keys and device passwords work again."
 					checked={Boolean(options.most_suspended)}
@@ -135,7 +145,7 @@ export function UploadCard() {
 			{report && <Outcome report={report} />}
 			{file && report?.earlier_import && (
 				<Note tone="warn">
-					This file seems to have been imported before. To update the people who were imported then, give this import the same name as the earlier import.{" "}
+					Some people in this file come from an earlier import. To update them, give this import the same name as the earlier import.{" "}
 					<button type="button" onClick={() => preview(file, { ...options, name: report.earlier_import })}>
 						Update the earlier import “{report.earlier_import}”
 					</button>
@@ -154,11 +164,11 @@ export function UploadCard() {
 }
 
 // lossesByRefusedRows is empty if the refused rows change nothing.
-function lossesByRefusedRows({ counts, dry_run: planned }: Schemas["ImportFileReport"]): string {
+function lossesByRefusedRows({ counts, missing, dry_run: planned }: Schemas["ImportFileReport"]): string {
 	const sum = (effect: "suspended" | "restricted") => counts.reduce((total, one) => total + (one[effect] ?? 0), 0);
 	const [suspended, restricted] = [sum("suspended"), sum("restricted")];
 	const sentences = [
-		suspended > 0 && `Keystone ${planned ? "will suspend" : "has suspended"} ${counted(suspended, "person", "people")} whose row can't be read.`,
+		suspended > 0 && `Keystone ${planned ? "will suspend" : "has suspended"} ${counted(suspended, "person", "people")} whose row can't be read${missing ? " or is missing" : ""}.`,
 		restricted > 0 && `${counted(restricted, "refused row")} ${planned ? "will still take" : "still took"} something away, such as an email address, a role or a group.`,
 	];
 	return sentences.filter(Boolean).join(" ");

@@ -12,6 +12,9 @@ type ReadPage = (paging: { page: undefined; per_page: number; cursor?: string })
 // listCell writes a JSON list if a name has a character at which an import would split it.
 const listCell = (names: string[]) => (/[,;|]/.test(names.join("")) ? JSON.stringify(names) : names.join("|"));
 
+// importableGroups marks the operator's groups of an organization's person. An import would take them for its own.
+const importableGroups = ({ groups, organization }: User) => groups.map((name) => (organization && !/^org\//i.test(name) ? `group/${name}` : name));
+
 // These are the columns of `keystone user list --csv`. The optional columns follow.
 const columns: Record<string, (user: User) => string | null | undefined> = {
 	username: (user) => user.username,
@@ -20,7 +23,7 @@ const columns: Record<string, (user: User) => string | null | undefined> = {
 	last_name: (user) => user.last_name,
 	display_name: (user) => user.display_name,
 	active: (user) => String(user.is_active && !user.no_access),
-	groups: (user) => listCell(user.groups),
+	groups: (user) => listCell(importableGroups(user)),
 	roles: (user) => listCell(user.roles),
 	last_login: (user) => user.last_login,
 	id: (user) => user.id,
