@@ -49,23 +49,25 @@ func TestOrderOfRowsDecidesNothing(t *testing.T) {
 	}
 
 	for seed := range uint64(3) {
-		s, random := newStack(t), rand.New(rand.NewPCG(seed, 1))
-		for night, rows := range nights {
-			random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			s, random := newStack(t), rand.New(rand.NewPCG(seed, 1))
+			for night, rows := range nights {
+				random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
 
-			file := fileOf(fmt.Sprintf("staff-%d.csv", night), header+strings.Join(rows, "\n"))
-			file.SuspendMissing = true
-			if r := s.sendFile(file); r.Missing != night || !slices.Equal(r.NewOrganizations, []string{"acme", "bolt"}[night:night+1]) {
-				t.Errorf("seed %d, night %d: %+v", seed, night, r)
+				file := fileOf(fmt.Sprintf("staff-%d.csv", night), header+strings.Join(rows, "\n"))
+				file.SuspendMissing = true
+				if r := s.sendFile(file); r.Missing != night || !slices.Equal(r.NewOrganizations, []string{"acme", "bolt"}[night:night+1]) {
+					t.Errorf("seed %d, night %d: %+v", seed, night, r)
+				}
 			}
-		}
 
-		for name, standing := range want {
-			if got := s.standingOf(name); got != standing {
-				t.Errorf("seed %d: %s is %s, want %s", seed, name, got, standing)
+			for name, standing := range want {
+				if got := s.standingOf(name); got != standing {
+					t.Errorf("seed %d: %s is %s, want %s", seed, name, got, standing)
+				}
 			}
-		}
-		must(t, s.store.Check())
+			must(t, s.store.Check())
+		})
 	}
 }
 

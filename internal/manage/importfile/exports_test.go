@@ -60,17 +60,21 @@ func TestRefusedRowStillDisables(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	report, err := f.Import(t.Context(), emptyCluster{}, Run{})
-	if err != nil || len(report.People) != 2 || report.People[0].Active || !report.People[1].Active {
-		t.Fatalf("want ada disabled and cy enabled: %+v, %v", report.People, err)
-	}
-	if ben := report.Notes[2]; ben.Line != 4 || !strings.Contains(ben.Reason, "disable the account yourself") {
-		t.Errorf("the note on ben is %+v", ben)
+	cluster := &recordingCluster{}
+	report, err := f.Import(t.Context(), cluster, Run{})
+	if err != nil || len(report.People) > 0 {
+		t.Fatalf("want all rows refused: %+v, %v", report.People, err)
 	}
 
-	report, err = f.Import(t.Context(), emptyCluster{}, Run{OnConflict: api.ConflictRename})
-	if err != nil || !report.People[0].Active {
-		t.Errorf("with rename, the first ada is another person: %+v, %v", report.People, err)
+	var disabled []string
+	for _, u := range cluster.batches[len(cluster.batches)-1].RefusedUsers {
+		if !u.Active {
+			disabled = append(disabled, u.Username)
+		}
+	}
+
+	if got := strings.Join(disabled, " "); got != "ada ADA ben" {
+		t.Errorf("the refused rows disable %q", got)
 	}
 }
 

@@ -63,7 +63,7 @@ func batchesOf(t *testing.T, text string, o Options) []api.ImportRequest {
 	for i := range cluster.batches {
 		cluster.batches[i].Cursor = ""
 	}
-	return cluster.batches
+	return slices.DeleteFunc(cluster.batches, func(r api.ImportRequest) bool { return r.DryRun && len(r.Partial.Lookup) > 0 })
 }
 
 func markNullStatus(users []api.ImportUser, username string) {
