@@ -324,7 +324,8 @@ func TestTitleOfSeveralOrganizationsIsNoName(t *testing.T) {
 	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
 	a.importText("username,organization,organization_title\nann,1,Globex\nbob,2,Globex")
 
-	a.importText("username,organization\nkim,globex\nlea,Globex")
+	a.importText("username,organization\nkim,globex")
+	a.importText("username,organization\nlea,Globex")
 	a.expectPlace("kim", "globex true [org/globex]")
 
 	if _, err := a.node.Operator().User(t.Context(), "lea"); err == nil {
