@@ -19,7 +19,7 @@ func TestFileCreatesNothingForRefusedRows(t *testing.T) {
 	operator := a.node.Operator()
 
 	a.importText("username,roles,groups\nann,stray,Strays\nbob,stray,")
-	a.importText("username,roles,groups\nann,stray,Strays\ncem,clerk,Deck\ncem,twin,")
+	a.importText("username,roles,groups\nann,stray,Strays\ncem,clerk,Deck\ndan,twin,\ndan,clerk,")
 
 	for role, want := range map[string]bool{"stray": false, "twin": false, "clerk": true} {
 		if _, err := operator.Role(t.Context(), role); (err == nil) != want {
