@@ -172,7 +172,9 @@ func (l *Layout) AppendJSON(dst []byte, row string) []byte {
 
 func appendJSONList(dst []byte, column string) []byte {
 	dst = append(dst, '[')
-	for value := range strings.SplitSeq(column, valueSeparator) {
+	for column != "" {
+		var value string
+		value, column, _ = strings.Cut(column, valueSeparator)
 		dst, _ = jsontext.AppendQuote(dst, value) // it is UTF-8
 		dst = append(dst, ',')
 	}
@@ -196,7 +198,9 @@ func (l *Layout) AppendHeaderLines(dst []byte, row string, kib int) (_ []byte, i
 			dst = append(dst, "%6Eull"...)
 		default:
 			values := onStack[:0]
-			for value := range strings.SplitSeq(columns[i], valueSeparator) {
+			for rest := columns[i]; rest != ""; {
+				var value string
+				value, rest, _ = strings.Cut(rest, valueSeparator)
 				values = append(values, value)
 			}
 
