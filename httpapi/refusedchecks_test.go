@@ -62,6 +62,19 @@ func TestRefusedChecksAreRecorded(t *testing.T) {
 	check("api-gateway", wire(verifying+"?application=trades&mode=check", "", bearerHeader(s.user),
 		"X-Forwarded-Method: GET", "X-Forwarded-Uri: /"), "wrong_audience trades")
 
+	s.asOperator(post("/admin/clients",
+		`{"client_id":"fx","name":"F","protocol":"api","audiences":["https://a.example"],"routes":["GET /rates=read:users"]}`))
+	for reason, rest := range map[string][]string{
+		"insufficient_scope": {"X-Forwarded-Uri: /rates"},
+		"no_route":           {"X-Forwarded-Uri: /other"},
+		"ambiguous_path":     {"X-Forwarded-Uri: /rates/../other"},
+		"request_override":   {"X-Forwarded-Uri: /rates", "X-HTTP-Method-Override: DELETE"},
+		"incomplete_check":   nil,
+	} {
+		headers := append(rest, bearerHeader(s.serviceToken(s.client)), "X-Forwarded-Method: GET")
+		check(reason, wire(verifying+"?application=fx&mode=check", "", headers...), reason+" fx")
+	}
+
 	batch := `{"tokens":["` + good + `","` + other + `"]}`
 	l.ask(wire(batching, batch, demo, jsonHeader, "Keystone-Request-Ids: a,b", "Keystone-Trace-Ids: ,trace"))
 	expect("a", "")
