@@ -209,11 +209,11 @@ func TestImportAuditsRolesAndGroups(t *testing.T) {
 	deck := ImportBatch{Groups: []ImportedGroup{importedGroupWith(1, "Deck", "keepers")}}
 	s.wantEntries("a group's role", deck, "group.roles_changed +keepers", "group.saved roles")
 
-	s.wantEntries("a deleted group", deleted(iam.ImportGroup, id('g', 1)), "group.deleted")
+	s.wantEntries("a deleted group", deleted(iam.ImportGroup, id('g', 1)), "group.deleted name=Deck")
 	s.wantEntries("a deleted scope", deleted(iam.ImportScope, id('p', 7)),
-		"role.scopes_changed -read:charts", "role.saved scopes", "scope.deleted")
+		"role.scopes_changed -read:charts", "role.saved scopes", "scope.deleted name=read:charts")
 	s.wantEntries("a deleted role", deleted(iam.ImportRole, id('r', 7)),
-		"user.roles_changed -crew", "user.updated roles", "role.deleted")
+		"user.roles_changed -crew", "user.updated roles", "role.deleted name=crew")
 }
 
 func TestImportAuditsClients(t *testing.T) {
@@ -229,7 +229,7 @@ func TestImportAuditsClients(t *testing.T) {
 	s.wantEntries("a scope", client(7, 71, "read:charts"), "client.scopes_changed +read:charts", "client.updated scopes")
 	s.wantEntries("a secret", client(7, 72, "read:charts"), "client.secret_rotated")
 	s.wantEntries("an administrator", client(8, 73, iam.ScopeAdminRoles), "client.scopes_changed +admin:roles", "client.created")
-	s.wantEntries("a deleted client", ImportBatch{Deleted: []ImportedKey{{iam.ImportClient, id('c', 7)}}}, "client.deleted")
+	s.wantEntries("a deleted client", ImportBatch{Deleted: []ImportedKey{{iam.ImportClient, id('c', 7)}}}, "client.deleted name=service7")
 }
 
 // The batch changes fewer rows than maxWork, but with its audit entries it has more.

@@ -32,6 +32,9 @@ var excused = map[string]map[string]string{
 		choice:            "readers wait for an index; no command does",
 		useOf + "runtime": "ends the goroutine of a node that cannot apply",
 	},
+	"fsm/registry.go": {
+		mapRange: "it fills another map, whose keys are all different",
+	},
 	"fsm/snapshot.go": {
 		useOf + "os": "snapshots are files; they are made from the state and do not change it",
 		fresh:        "names the file of a snapshot that arrives",

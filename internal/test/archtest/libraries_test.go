@@ -23,6 +23,7 @@ var libraries = map[string][]string{
 	"internal/disk/boltfile":      {"go.etcd.io/bbolt"},
 	"store":                       {"go.etcd.io/bbolt", "github.com/tidwall/btree", "github.com/fxamacker/cbor/v2", "golang.org/x/text/unicode/norm"},
 	"internal/access":             {"golang.org/x/net/idna"},
+	"internal/access/claims":      {"github.com/go-json-experiment/json"},
 	"fsm":                         {"github.com/hashicorp/raft", "github.com/fxamacker/cbor/v2"},
 	"internal/state/view": {
 		"github.com/puzpuzpuz/xsync/v4", "github.com/go-json-experiment/json",
