@@ -23,13 +23,14 @@ cache_hits() { [ "$(answers "$1")" = 200 ] && jq -e .cacheHits answer.log; }
 is_cached() { before=$(cache_hits "$1") && [ "$(cache_hits "$1")" -gt "$before" ]; }
 
 expect_answers 'no token' '' 401
-expect_answers 'a token without the scope' "$(keystone dev token --user bob --scope read:invoices)" 403
+expect_answers 'a token without the scope' "$(keystone dev token --api trades --user bob --scope read:invoices)" 403
 await is_cached "$TOKEN"
 [ "$(jq -r .caller answer.log)" = "$(keystone user show test-user --json | jq -er .id)" ] || fail 'The service does not know its caller.'
 eval "$(block 6 | grep -v -e CHECKOUT -e kill)" >refusal.log 2>&1
+grep -qF '"limit":100,' refusal.log || fail 'The service answers with a cached limit after the limit was lowered.'
 grep -q 'HTTP/1.1 401' refusal.log || fail "The service accepts a cached token after the user's sessions have ended."
 
-issue_tokens https://orders.example read:orders
+issue_tokens https://trades.example read:trades
 await is_cached "$good"
 check_tokens 200 401 401
 
