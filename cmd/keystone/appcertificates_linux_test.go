@@ -14,7 +14,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/keystone-auth/keystone/internal/protocol/proxyconfig"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
@@ -103,7 +102,6 @@ func (s offlineShip) startNginx(generated string) *testprocess.Process {
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		text += kind + "_temp_path temp;\n"
 	}
-	generated = strings.ReplaceAll(generated, proxyconfig.NginxLog, "access.log")
 	writeFile(s.T, "nginx.conf", text+generated+"}\n")
 	nginx := testprocess.Start(s.T, exec.Command(need.Program(s.T, "nginx"), "-e", "stderr", "-p", s.home, "-c", "nginx.conf"))
 	s.Cleanup(nginx.Stop) // a killed master would leave its workers behind

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/keystone-auth/keystone/internal/protocol/proxyconfig"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 )
@@ -59,7 +57,6 @@ func startWiki(r *rack) {
 	a.run("authority issue " + wikiHost + " --dir " + dir)
 	a.run("settings set KEYSTONE_TRUSTED_PROXIES=" + r.network.Address(1, visitor))
 	generated, err := a.command("keystone", "proxy", "config", "nginx", "--client", "wiki", "--certificates", dir).Output()
-	generated = bytes.ReplaceAll(generated, []byte(proxyconfig.NginxLog), []byte("access.log"))
 	if err = errors.Join(err, os.WriteFile(dir+"/nginx.conf", fmt.Appendf(nil, nginxFrame, generated), 0o600)); err != nil {
 		r.t.Fatal(err)
 	}

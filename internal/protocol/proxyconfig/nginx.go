@@ -2,6 +2,7 @@ package proxyconfig
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -9,7 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/authority"
 )
 
-// NginxLog is the file to which nginx logs requests.
+// NginxLog is the file to which nginx logs the requests for a host with an API.
 const NginxLog = "/var/log/nginx/access.log"
 
 // nginxAnswerID puts the request's ID into the answer, once.
@@ -121,8 +122,12 @@ server {
     client_max_body_size 0;
     absolute_redirect off;
 
-    # To learn why a request was refused, run: keystone token explain --request ID
-    access_log ` + NginxLog + ` {{name}};
+    # To learn why a request was refused, run: keystone token explain --request ID`)
+	// This line replaces the operator's own log, and often needs root. So hosts without an API do without it.
+	w.writeIf(slices.ContainsFunc(h.Sites, func(s *site) bool { return s.API }), `
+    # If you have your own log, or nginx runs without root, change this path.
+    access_log `+NginxLog+` {{name}};`)
+	w.write(`
     set $keystone_request_id $request_id;
     if ($http_x_request_id ~ "` + requestIDForm + `") { set $keystone_request_id $http_x_request_id; }
 
