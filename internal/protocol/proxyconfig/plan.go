@@ -115,7 +115,7 @@ func newPlan(o api.ProxyOptions, publicURL string, clients []iam.Client) (*plan,
 			return nil, err
 		}
 	}
-	return p, cmp.Or(p.addAPIs(clients, o), p.readUpstreams(o.Upstreams), p.readOwnTokens(o))
+	return p, cmp.Or(p.addAPIs(clients, o), p.readUpstreams(o.Upstreams), p.checkSharedServers(), p.readOwnTokens(o))
 }
 
 func (p *plan) readOwnTokens(o api.ProxyOptions) error {

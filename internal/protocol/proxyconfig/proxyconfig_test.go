@@ -121,9 +121,14 @@ func TestAddressesOfAPIs(t *testing.T) {
 		{[]iam.Client{trades, web}, "", "app.example=w:1 app.example/api/=t:1", "path /api /api/*"},
 		{[]iam.Client{trades, web}, "trades=app.example/api", "app.example=w:1 trades=t:1", "reverse_proxy http://t:1"},
 		{[]iam.Client{trades, quotes}, "", "a.example/t=t:1 a.example/q=q:1", "ID=HOST/PATH"},
+		{[]iam.Client{trades, web}, "trades=app.example/api", "w:1", "its own server"},
+		{[]iam.Client{trades, quotes}, "quotes=trades.example/q", "t:1", "its own server"},
+		{[]iam.Client{trades, quotes}, "trades=a.example/t quotes=a.example/tq", "t:1", "path /tq /tq/*"},
+		{[]iam.Client{trades}, "trades=a.example trades=a.example/v1", "t:1", "path /v1 /v1/*"},
 		{[]iam.Client{web}, "web=a.example", "", "only for an API"},
 	} {
-		o := api.ProxyOptions{Proxy: "caddy", Nodes: nodes, Clients: []string{c.named}, Upstreams: strings.Fields(c.upstreams)}
+		named, upstreams := strings.Fields(c.named), strings.Fields(c.upstreams)
+		o := api.ProxyOptions{Proxy: "caddy", Nodes: nodes, Clients: named, Upstreams: upstreams}
 		config, err := proxyconfig.Write(o, publicURL, c.clients)
 		if refusal := new(iam.Error); errors.As(err, &refusal) && len(refusal.Fields) > 0 {
 			config.Text = refusal.Fields[0].Message

@@ -2,12 +2,14 @@ package proxies_test
 
 import (
 	"encoding/json"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
@@ -26,8 +28,13 @@ func (s *stage) callerOfAPIs() string {
 	job := s.createClient(`{"client_id":"job","name":"Job","scopes":["read:profile"],"audiences":["https://trades.example"]}`)
 	s.WaitAgreed()
 
+	server := testcluster.FreeAddress(s.t) // APIs below a website can't share its server
+	_, port, _ := net.SplitHostPort(server)
+	startProgram(s.t, server, "python3", "testdata/app.py", port)
+
 	s.startProxy(s.generate(api.ProxyOptions{
-		Clients: []string{"app", "trades=" + s.app + "/trades", "quotes=" + s.app + "/quotes"},
+		Clients:   []string{"app", "trades=" + s.app + "/trades", "quotes=" + s.app + "/quotes"},
+		Upstreams: []string{"trades=" + server, "quotes=" + server},
 	}))
 
 	var tokens api.TokenResponse

@@ -109,7 +109,8 @@ func (s *stage) createWebsite(id string, addresses ...string) {
 
 // generate asks the cluster for a configuration on loopback.
 func (s *stage) generate(o api.ProxyOptions) (text string) {
-	o.Proxy, o.Bind, o.Certificates, o.Upstreams = s.proxy, "127.0.0.1", s.certificates, []string{s.application}
+	o.Proxy, o.Bind, o.Certificates = s.proxy, "127.0.0.1", s.certificates
+	o.Upstreams = append(o.Upstreams, s.application)
 	if o.VerifyAddress == "" {
 		o.VerifyAddress = testcluster.FreeAddress(s.t)
 	}
