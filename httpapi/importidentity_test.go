@@ -95,6 +95,14 @@ func TestFileWithRowNumbers(t *testing.T) {
 	if !s.imported("ada").IsActive || s.imported("ben").IsActive {
 		t.Error("want only ben disabled")
 	}
+
+	// A spreadsheet counts its header too. The newcomer in dan's line must not get his account.
+	s.upload(fileOf("crew.csv", "id,username\n2,cem\n3,dan"), "user +2 ~0 =0 !0")
+	s.upload(fileOf("crew.csv", "id,username\n2,cem\n3,eve"), "user +0 ~0 =1 !1")
+
+	if s.standingOf("dan") != "true []" || s.standingOf("eve") != "none" {
+		t.Error("want dan unchanged, and eve refused")
+	}
 }
 
 func TestFileGivesNoProtectedAccess(t *testing.T) {

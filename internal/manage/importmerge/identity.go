@@ -15,6 +15,9 @@ import (
 // mostHolders limits the search for the users who share an external ID, which come from different sources.
 const mostHolders = 1000
 
+// longestLineNumber is the length up to which an ID may only count the lines, with gaps or from another start than 1.
+const longestLineNumber = 4
+
 // account is an imported user. It has only the ID if the user was deleted here.
 type account struct {
 	iam.User
@@ -141,7 +144,8 @@ func (p *partialBatch) accountByNumber(u *api.ImportUser, holders []account, byN
 	// The username has changed. Without an address to confirm the ID, nothing else may speak against it.
 	a := holders[0]
 	namesake, _ := p.UserIDByUsername(u.Username)
-	isInDoubt := p.IDsCountLines || p.hasOtherAddress(a, u) || a.hasOtherHash(u) || p.isOwn(iam.ImportUser, namesake)
+	mayBeLine := p.IDsCountLines || len(u.ExternalID) <= longestLineNumber
+	isInDoubt := mayBeLine || p.hasOtherAddress(a, u) || a.hasOtherHash(u) || p.isOwn(iam.ImportUser, namesake)
 	if isInDoubt && !a.hasAddressOf(u) {
 		return iam.ID{}
 	}
