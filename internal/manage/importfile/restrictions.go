@@ -63,8 +63,11 @@ func (d *doubts) add(r *row) {
 	}
 }
 
+const statusAdvice = "Map it to one of " + fieldActive + ", " + fieldDisabled + ", " + fieldLocked + ", " +
+	fieldBlockEnd + " (no access before that time), " + fieldExpires + " (no access after that time)"
+
 var doubtAdvice = map[accountstate.Restriction]string{
-	accountstate.Status:         "Map it to one of " + strings.Join(statusFields[:len(statusFields)-1], ", "),
+	accountstate.Status:         statusAdvice,
 	accountstate.SecondFactor:   "Without it, the password alone signs these people in. Map the keys of their authenticator apps to " + fieldTOTPSecret,
 	accountstate.PasswordRule:   "Map it to " + fieldMustChange + " or " + fieldDisabled,
 	accountstate.PlaceOrTime:    "Keystone limits access by groups instead. Remove these people from the file",
