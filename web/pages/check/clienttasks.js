@@ -69,9 +69,9 @@ export const clientTasks = ({ cluster, open, read, create }) => ({
 	},
 
 	async "connect an API, which accepts the tokens for its audience"() {
-		const page = await open({ path: "/clients?new=1&kind=service" });
+		const page = await open({ path: "/clients?new=1&kind=api" });
 		await page.getByLabel("Name", { exact: true }).fill("Orders");
-		await page.getByLabel("It is an API").check();
+		await page.getByLabel("Everybody with an account").check();
 		await page.getByLabel("Audience", { exact: true }).fill("https://orders.example");
 		await page.getByLabel("Let this service cache token checks").check();
 		await look(page, "new API");

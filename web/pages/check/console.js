@@ -4,7 +4,7 @@
 
 import { spawnSync } from "node:child_process";
 import { createServer } from "node:http";
-import { conclude, examine, expect, launch, openConsole, openFold, openTab, phone, photograph, report, save, signIn, stopAccess, warnedOfLoss, wide } from "./browser.js";
+import { card, conclude, examine, expect, launch, openConsole, openFold, openTab, phone, photograph, report, save, signIn, stopAccess, warnedOfLoss, wide } from "./browser.js";
 import { clientTasks } from "./clienttasks.js";
 import { create, logIn, password, start } from "./cluster.js";
 import { editTasks } from "./edittasks.js";
@@ -112,10 +112,9 @@ const tasks = {
 	async "create a service, and get a token with what is pasted"() {
 		const page = await open({ path: "/clients" });
 		await page.getByRole("button", { name: "New application" }).click();
-		await page.getByRole("button", { name: /^API or service/ }).click();
+		await page.getByRole("button", { name: /^Service/ }).click();
 		await page.getByRole("dialog").getByLabel("Name").fill("Night report");
 		await page.getByLabel("Client ID").last().fill("night-report");
-		await page.getByLabel("It calls an API").check();
 		await page.getByRole("checkbox", { name: "read:orders" }).check();
 		await page.getByRole("button", { name: "Create application" }).click();
 		const secret = await page.getByLabel("Client secret", { exact: true }).textContent();
@@ -139,6 +138,24 @@ const tasks = {
 		await page.getByText("With a TLS certificate", { exact: true }).waitFor();
 		const { token_format, tls_client_auth_thumbprints } = await read("/api/v1/admin/clients/night-report");
 		expect("its tokens and certificate", `${token_format} ${tls_client_auth_thumbprints}`, `jwt ${"q6ur".repeat(10)}q_8`);
+		await page.context().close();
+	},
+
+	async "give an API a route, and see why it refused a token"() {
+		const api = await create(cluster, "clients", { client_id: "trades", name: "Trades", protocol: "api", audiences: ["https://trades.example"] });
+		await fetch(`${cluster.url}/oauth2/introspect`, {
+			method: "POST",
+			headers: { Authorization: `Basic ${btoa(`trades:${api.client_secret}`)}`, "X-Request-ID": "trade-17" },
+			body: new URLSearchParams({ token: "nonsense" }),
+		});
+		const page = await open({ path: "/clients?open=trades&tab=access" });
+		await page.getByLabel("Routes", { exact: true }).fill("GET /trades=read:orders");
+		await save(card(page, "Behind a gateway"));
+		expect("its routes", (await read("/api/v1/admin/clients/trades")).routes.join(), "GET /trades=read:orders");
+		await examine(page, "access to an API");
+		await openTab(page, "Activity");
+		await card(page, "Latest refusals").getByText("request trade-17").waitFor();
+		await examine(page, "refusals of an API");
 		await page.context().close();
 	},
 

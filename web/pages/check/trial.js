@@ -14,7 +14,7 @@ const program = resolve(process.argv[2]);
 const browser = await launch();
 let cluster;
 let page;
-let myAPI; // the README's client
+let myAPI; // a service that checks tokens
 
 const keystone = (line, input) => execFileSync(program, line.split(" "), { input, encoding: "utf8", cwd: cluster.folder, stdio: "pipe", maxBuffer: 1 << 26 });
 const countPeople = (filter) => JSON.parse(keystone(`user list --json ${filter}`)).total;
@@ -77,7 +77,7 @@ const steps = {
 	},
 
 	async "connect an application to a registered API"() {
-		keystone("client create orders --kind service --audience https://orders.example");
+		keystone("client create orders --kind api --audience https://orders.example");
 		await visit("/clients?new=1&kind=web");
 		await page.getByRole("dialog").getByLabel("Name", { exact: true }).fill("Shop");
 		await page.getByLabel("Redirect URIs").fill("https://shop.example/callback");

@@ -14,6 +14,7 @@ import { Picker } from "../ui/picker";
 import { Loaded } from "../ui/state";
 import type { Client } from "./client";
 import { wayOf } from "./explain";
+import { isAPI } from "./kinds";
 
 export const allowedOf = (client: Partial<Client>) => [...(client.allowed_groups ?? []), ...(client.allowed_roles ?? []).map((role) => `role ${role}`)];
 
@@ -28,7 +29,7 @@ export function readAccess(entered: Entered) {
 }
 
 // AccessFields ask who can use an application. For a new one, there is no answer until somebody gives it.
-export function AccessFields({ client, beforeConflict = {} }: { client?: Client; beforeConflict?: Partial<Client> }) {
+export function AccessFields({ client, beforeConflict = {}, forAPI }: { client?: Client; beforeConflict?: Partial<Client>; forAPI?: boolean }) {
 	// Two people who each remove one of the last two groups have not chosen to let everybody in.
 	const [admits, setAdmits] = useState(client && (allowedOf(client).length + allowedOf(beforeConflict).length > 0 ? "some" : "all"));
 	const option = (value: string) => ({ type: "radio", name: "admits", value, required: true, checked: admits === value, onChange: () => setAdmits(value) });
@@ -36,7 +37,7 @@ export function AccessFields({ client, beforeConflict = {} }: { client?: Client;
 		<>
 			<FieldGroup legend="Who can use this application" name="admits">
 				<Check label="Everybody with an account" hint="Outsiders, such as invited visitors, must be admitted separately." {...option("all")} />
-				<Check label="Only some groups or roles" hint="A person needs at least one of these groups or roles. Everybody else is refused." {...option("some")} />
+				<Check label="Only some groups or roles" hint={`A person needs at least one of these groups or roles. ${forAPI ? "A service needs only the audience" : "Everybody else is refused"}.`} {...option("some")} />
 			</FieldGroup>
 			<div className="fields" hidden={admits !== "some"}>
 				<Picker legend="Allowed groups" name="allowed_groups" source={groupSource} chosen={client?.allowed_groups ?? []} />
@@ -52,7 +53,7 @@ export function AccessRules({ client }: { client: Editable<Client> }) {
 		<EditCard title="Access" of={client} read={(entered) => ({ ...readAccess(entered), admit: entered.lines("admit") })}>
 			{(client, beforeConflict) => (
 				<>
-					<AccessFields client={client} beforeConflict={beforeConflict} />
+					<AccessFields client={client} beforeConflict={beforeConflict} forAPI={isAPI(client)} />
 					<Lines label="Also admit" name="admit" values={client.admit ?? []} hint="One group or role per line. Its people can use the application even if they are outsiders. This list keeps nobody else out." />
 				</>
 			)}
@@ -68,7 +69,7 @@ export function Report({ id }: { id: string }) {
 		queryFn: ({ pageParam: cursor }) => must(call.GET("/api/v1/admin/clients/{id}/access", { params: { path: { id }, query: { cursor, per_page: 20 } } })),
 		initialPageParam: undefined as string | undefined,
 		getNextPageParam: (page) => page.next_cursor,
-		select: ({ pages }) => ({ users: pages.flatMap((page) => page.users), atSites: pages.flatMap((page) => page.site_users ?? []) }),
+		select: ({ pages }) => ({ users: pages.flatMap((page) => page.users), atSites: pages.flatMap((page) => page.site_users ?? []), callers: pages.flatMap((page) => page.clients ?? []) }),
 	});
 	const save = async () => {
 		download(await must(call.GET("/api/v1/admin/clients/{id}/access/export", { params: { path: { id } }, parseAs: "blob" })), "keystone-access", "csv");
@@ -98,6 +99,7 @@ export function Report({ id }: { id: string }) {
 					)
 				}
 			</Loaded>
+			{!!query.data?.callers.length && <p>Clients that can call this API: {query.data.callers.map((caller) => caller.client_id).join(", ")}.</p>}
 			{query.hasNextPage && (
 				<button type="button" disabled={query.isFetchingNextPage} onClick={() => query.fetchNextPage()}>
 					Show more

@@ -15,7 +15,7 @@ import { Note, Receipt } from "../ui/state";
 import { duration } from "../ui/time";
 import { UnconfirmedApplications, UnconfirmedDevices } from "../users/unconfirmed";
 import type { Client } from "./client";
-import { checksPasswords } from "./kinds";
+import { checksPasswords, isAPI } from "./kinds";
 
 const pathOf = (client: Client) => ({ params: { path: { id: client.client_id } } });
 const setActive = (client: Client, active: boolean) => must(call.PATCH("/api/v1/admin/clients/{id}", { ...pathOf(client), body: { is_active: active } }));
@@ -43,17 +43,20 @@ const newSecret = (client: Client, first: boolean): Action => ({
 
 const credentialsOf = (client: Client) => (client.linux ? "the device passwords and SSH certificates that people use to log in to these hosts" : checksPasswords(client) ? "the device passwords that people use to sign in to it" : "its tokens");
 
+// An API has no tokens that a lock-down could revoke.
+const andRevokes = (client: Client) => (isAPI(client) ? ", so that it can't check tokens" : ` and revokes all ${credentialsOf(client)}`);
+
 const lockDown = (client: Client): Action => ({
 	label: "Lock down",
 	icon: ShieldAlert,
 	danger: true,
-	question: `Lock down the client “${client.name}”? Keystone ${client.fed ? "blocks the client at this site" : "disables the client"} and revokes all ${credentialsOf(client)}. Use this if the client's secret was leaked.`,
+	question: `Lock down the client “${client.name}”? Keystone ${client.fed ? "blocks the client at this site" : "disables the client"}${andRevokes(client)}. Use this if the client's secret was leaked.`,
 	loss: client.fed ? undefined : { kind: "client", name: client.client_id, change: { is_active: false } },
 	run: async () => {
 		const ended = await must(call.POST("/api/v1/admin/clients/{id}/lock-down", pathOf(client)));
 		return (
 			<>
-				<Receipt effective={ended.effective}>{client.name} is locked down. Nobody can use it{client.fed ? " at this site" : ""}, and all {credentialsOf(client)} are revoked.</Receipt>
+				<Receipt effective={ended.effective}>{client.name} is locked down. Nobody can use it{client.fed ? " at this site" : ""}{!isAPI(client) && `, and all ${credentialsOf(client)} are revoked`}.</Receipt>
 				<AfterLockDown made={ended.made_for_others?.credentials} />
 				<EndedRenewals names={ended.ended_renewals?.names} />
 				<UnconfirmedDevices devices={ended.unconfirmed_devices} />

@@ -11,7 +11,7 @@ import { Obstacle } from "../users/standing";
 // wayOf says how somebody comes to what an application allows: "Backend → Engineering → role developer".
 export const wayOf = ({ groups, role }: Schemas["AccessPath"]) => [...groups, ...(role ? [`role ${role}`] : [])].join(" → ");
 
-const destinations: Record<string, string> = { access_token: "Access token", id_token: "ID token", userinfo: "Userinfo", saml: "SAML attributes", linux: "The person's Linux account", ldap: "LDAP entry", radius: "RADIUS attributes", ssh: "SSH keys and certificates" };
+const destinations: Record<string, string> = { api: "Claims that the API gets", access_token: "Access token", id_token: "ID token", userinfo: "Userinfo", saml: "SAML attributes", linux: "The person's Linux account", ldap: "LDAP entry", radius: "RADIUS attributes", ssh: "SSH keys and certificates" };
 
 // ExplainCard is on the page of a user or of a client, and asks for the other one.
 export function ExplainCard(known: { user?: string; client?: string }) {
@@ -28,7 +28,7 @@ export function ExplainAccess({ user, client }: { user?: string; client?: string
 	return (
 		<>
 			<Suggest label={user ? "Client ID of an application" : "Username or email"} source={user ? clientSource : userSource} value={other} change={(explain) => address.set({ explain }, true)} />
-			{other ? <Explanation user={user ?? other} client={client ?? other} /> : <p className="quiet">Check whether a person can sign in to an application. You also see the reason, and the claims that the application gets.</p>}
+			{other ? <Explanation user={user ?? other} client={client ?? other} /> : <p className="quiet">Check whether a person can use an application. You also see the reason, and the claims that the application gets.</p>}
 		</>
 	);
 }
@@ -51,6 +51,7 @@ function Explanation({ user, client }: { user: string; client: string }) {
 					<Facts
 						facts={[
 							["Access through", access.paths.length > 0 && access.paths.map(wayOf).map((way) => <div key={way}>{way}</div>)],
+							["Clients that can call the API", access.callers?.join(", ")],
 							["Groups", <Badges key="groups" names={access.groups} empty="none" />],
 							["Roles", <Badges key="roles" names={access.roles} empty="none" />],
 							["Second factor", `${access.second_factor_required ? "Required" : "Not required"}, ${access.has_second_factor ? "set up" : "not set up"}`],

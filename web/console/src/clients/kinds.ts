@@ -80,14 +80,14 @@ export const kinds: Kind[] = [
 	{
 		id: "api",
 		title: "API",
-		about: "A program checks the tokens and keys of its callers.",
+		about: "A program checks the tokens and keys of its callers, itself or at a gateway.",
 		icon: Server,
 		settings: { client_type: "confidential", grant_types: [], require_pkce: false, protocol: "api" },
 	},
 	{
 		id: "service",
-		title: "API or service",
-		about: "A program checks the tokens of its callers, or calls an API in its own name.",
+		title: "Service",
+		about: "A program, such as a batch job, calls an API in its own name.",
 		icon: SquareTerminal,
 		settings: { client_type: "confidential", grant_types: ["client_credentials"], require_pkce: false },
 	},
@@ -117,8 +117,10 @@ export function kindOf(client: Client): Kind {
 	return find(client.redirect_uris.some((uri) => uri.startsWith(client.allow_insecure_redirects ? "http" : "https://")) ? "spa" : "native");
 }
 
-// isForPeople is false for a service through which nobody can sign in.
-export const isForPeople = (client: Client) => !["service", "scim"].includes(kindOf(client).id) || client.grant_types.some((grant) => grant === "password" || grant.endsWith("device_code"));
+// isForPeople is false for an API, and for a service through which nobody can sign in.
+export const isForPeople = (client: Client) => !["api", "service", "scim"].includes(kindOf(client).id) || client.grant_types.some((grant) => grant === "password" || grant.endsWith("device_code"));
+
+export const isAPI = (client: Client) => client.protocol === "api";
 
 export const usesOAuth = (client: Client) => !client.saml && !client.protocol;
 

@@ -5,9 +5,10 @@ import { useAddress } from "../ui/address";
 import { Secret } from "../ui/copy";
 import { Field, Form, Lines } from "../ui/form";
 import { Sheet } from "../ui/sheet";
-import { Note } from "../ui/state";
+import { Note, Warnings } from "../ui/state";
 import { Tile } from "../ui/tile";
 import { AccessFields, readAccess } from "./access";
+import { APIFields, readAPI } from "./api";
 import { Audiences } from "./audiences";
 import type { Client } from "./client";
 import { type Kind, kinds } from "./kinds";
@@ -17,33 +18,28 @@ import { NetworksField, ProtocolFields, readNetworks, readProtocol } from "./pro
 import { WebsiteFields, readWebsites } from "./proxy";
 import { NewSAML } from "./saml";
 import { DirectoryFields, readDirectory } from "./scim";
-import { type Purpose, readService, ServiceFields } from "./service";
+import { readService, ServiceFields } from "./service";
 import { FirstParty, InsecureRedirects } from "./settings";
 import { Snippets } from "./snippets";
 
 // The first tile leads to a second question, about the kinds that have no tile of their own.
 const app = { id: "app", icon: AppWindow, title: "Web or mobile app", about: "The app sends people to Keystone to sign in, with OpenID Connect or SAML." };
-const ownTiles = ["proxy", "service", "radius", "ldap", "linux", "scim"].flatMap((id) => kinds.filter((kind) => kind.id === id));
+const ownTiles = ["proxy", "api", "service", "radius", "ldap", "linux", "scim"].flatMap((id) => kinds.filter((kind) => kind.id === id));
 const appKinds = kinds.filter((kind) => !ownTiles.includes(kind));
-
-interface Created {
-	client: Client;
-	purpose?: Purpose;
-}
 
 export function NewClient({ close }: { close: () => void }) {
 	const address = useAddress();
 	const choose = (id: string) => address.set({ kind: id }, true);
 	const kind = kinds.find(({ id }) => id === address.get("kind"));
-	const [made, setMade] = useState<Created>();
+	const [made, setMade] = useState<Client>();
 	if (made) {
-		return <Made {...made} kind={kind} close={close} />;
+		return <Made client={made} kind={kind} close={close} />;
 	}
 	if (kind) {
 		const back = () => choose(appKinds.includes(kind) ? app.id : "");
 		return (
 			<Sheet key={kind.id} title={kind.title} close={close}>
-				{kind.id === "saml" ? <NewSAML back={back} done={(client) => setMade({ client })} /> : <Details kind={kind} back={back} done={setMade} />}
+				{kind.id === "saml" ? <NewSAML back={back} done={setMade} /> : <Details kind={kind} back={back} done={setMade} />}
 			</Sheet>
 		);
 	}
@@ -76,16 +72,15 @@ const idFrom = (name: string) =>
 		.replace(/[^a-z0-9]+/g, "-")
 		.replace(/^-|-$/g, "");
 
-function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (created: Created) => void }) {
+function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (client: Client) => void }) {
 	const [name, setName] = useState("");
 	const [id, setID] = useState<string>(); // once it is not made from the name any more
-	const [purpose, setPurpose] = useState<Purpose>();
 	const protocol = kind.settings?.protocol;
 	return (
 		<Form
 			submit="Create application"
 			cancel={back}
-			done={(client: Client) => done({ client, purpose })}
+			done={done}
 			send={(entered) =>
 				must(
 					call.POST("/api/v1/admin/clients", {
@@ -105,6 +100,8 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cr
 									? readWebsites(entered)
 									: kind.id === "scim"
 										? readDirectory(entered)
+									: kind.id === "api"
+										? readAPI(entered)
 									: protocol
 										? { ...readNetworks(entered), ...readProtocol(entered, protocol, kind.id === "linux"), ...readAccess(entered), first_party: true }
 										: readService(entered)),
@@ -134,6 +131,8 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cr
 				<WebsiteFields />
 			) : kind.id === "scim" ? (
 				<DirectoryFields />
+			) : kind.id === "api" ? (
+				<APIFields />
 			) : protocol ? (
 				<>
 					<NetworksField protocol={protocol} linux={kind.id === "linux"} />
@@ -141,15 +140,15 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cr
 					<ProtocolFields protocol={protocol} linux={kind.id === "linux"} />
 				</>
 			) : (
-				<ServiceFields purpose={purpose} choose={setPurpose} />
+				<ServiceFields />
 			)}
 		</Form>
 	);
 }
 
-const secretUses: Record<string, string> = { scim: "enter it in the directory's provisioning settings", service: "give it to the service, such as in the environment variable CLIENT_SECRET", ldap: "enter it in the application as the bind password", linux: "keep it for the script that you run on each host", radius: "enter it on the access points, gateways or switches" };
+const secretUses: Record<string, string> = { api: "give it to the API, such as in the environment variable CLIENT_SECRET", scim: "enter it in the directory's provisioning settings", service: "give it to the service, such as in the environment variable CLIENT_SECRET", ldap: "enter it in the application as the bind password", linux: "keep it for the script that you run on each host", radius: "enter it on the access points, gateways or switches" };
 
-function Made({ client, purpose, kind, close }: Created & { kind?: Kind; close: () => void }) {
+function Made({ client, kind, close }: { client: Client; kind?: Kind; close: () => void }) {
 	const secret = client.saml ? undefined : client.client_secret; // SAML has certificates instead
 	return (
 		<Sheet
@@ -171,7 +170,8 @@ function Made({ client, purpose, kind, close }: Created & { kind?: Kind; close: 
 				<p>The application was created.{secret && ` Its secret is shown only now: ${secretUses[kind?.id ?? ""] ?? "put it into the settings of the application"}.`}</p>
 				{secret && <Secret text={secret} label="Client secret" />}
 			</Note>
-			<Snippets client={client} purpose={purpose} system={kind?.id === "android" || kind?.id === "ios" ? kind.id : undefined} />
+			{kind?.id === "api" && <Warnings warnings={client.warnings} />}
+			<Snippets client={client} system={kind?.id === "android" || kind?.id === "ios" ? kind.id : undefined} />
 		</Sheet>
 	);
 }

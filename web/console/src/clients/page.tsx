@@ -58,7 +58,7 @@ export function ClientPage({ id, close }: { id: string; close: () => void }) {
 							<ClientActions client={row} close={close} />
 							<Tabs
 								tabs={[
-									["connect", "Connect", <ConnectTab key="connect" client={client} />, ["overview", "saml", "keys", "workload", "api-keys", "credentials"]],
+									["connect", "Connect", <ConnectTab key="connect" client={client} />, ["overview", "saml", "keys", "workload", "api-keys", "credentials", "gateway"]],
 									["access", "Access", <AccessTab key="access" client={client} />, ["protocol", "scopes", "people"]],
 									["settings", "Settings", <SettingsTab key="settings" client={client} />, ["look", "sign-in", "claims", "tokens", "security", "passkeys", "keycloak"]],
 									["read:audit", "read:users", "admin:tokens"].some(may) && ["activity", "Activity", <ActivityTab key="activity" client={row} />, ["history", "explain-token"]],

@@ -5,7 +5,7 @@ import { type Entered, Field, invalid, Lines, Select } from "../ui/form";
 import { Loaded } from "../ui/state";
 import { AccessFields, readAccess } from "./access";
 import type { Client } from "./client";
-import { proxyCallback } from "./kinds";
+import { isAPI, proxyCallback } from "./kinds";
 import { InsecureRedirects, OpenPaths } from "./settings";
 
 // callbackOf makes a redirect URI of the address of a website.
@@ -53,7 +53,7 @@ export function ProxyConfig({ client }: { client: Client }) {
 		<>
 			<div className="pair">
 				<Select label="Proxy" name="proxy" options={proxies} value={proxy} onChange={(event) => setProxy(event.target.value)} />
-				<Field label="Website's upstream address" name="upstream" placeholder="127.0.0.1:3001" onBlur={(event) => setUpstream(event.target.value.trim())} />
+				<Field label={isAPI(client) ? "API's upstream address" : "Website's upstream address"} name="upstream" placeholder="127.0.0.1:3001" onBlur={(event) => setUpstream(event.target.value.trim())} />
 			</div>
 			<Loaded query={query}>{(config) => <Snippet label={config.file_name} text={config.text} />}</Loaded>
 			<p className="quiet">

@@ -1,6 +1,7 @@
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, invalid, Lines } from "../ui/form";
 import type { Client } from "./client";
+import { isAPI } from "./kinds";
 
 function readSecurity(entered: Entered): Partial<Client> {
 	return {
@@ -61,6 +62,14 @@ function SecurityFields({ client }: { client: Client }) {
 				<Field label="Requests per minute" name="rate_limit_per_minute" type="number" min={0} defaultValue={client.rate_limit_per_minute} hint="0: no separate limit" />
 				<Field label="Requests per hour" name="rate_limit_per_hour" type="number" min={0} defaultValue={client.rate_limit_per_hour} hint="0: no separate limit" />
 			</div>
+			{!isAPI(client) && <TokenProtections client={client} />}
+		</>
+	);
+}
+
+function TokenProtections({ client }: { client: Client }) {
+	return (
+		<>
 			<Check label="Trusted" name="is_trusted" defaultChecked={client.is_trusted} hint="The client can introspect every token, check other people's permissions, and get tokens with administrators' permissions." />
 			<Check
 				label="Authorization requests must be pushed (PAR)"

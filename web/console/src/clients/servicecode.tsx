@@ -7,8 +7,11 @@ import { Select } from "../ui/form";
 import { Note, Skeleton } from "../ui/state";
 import type { Client } from "./client";
 import { useDefaultAudience } from "./defaultaudience";
+import { isAPI } from "./kinds";
 import { credentialOf } from "./security";
-import type { Purpose } from "./service";
+
+// Purpose decides which code is shown. An API only checks tokens, but a service can do both.
+type Purpose = "api" | "caller";
 
 const issuer = location.origin + base;
 const quoted = (text: string) => JSON.stringify(text);
@@ -118,13 +121,11 @@ api = httpx.Client(auth=tokens)`,
 
 const tasks: Record<Purpose, string> = { api: "Check tokens", caller: "Get a token" };
 
-const likelyPurpose = (client: Client): Purpose => (client.cache_lease || (client.audiences.length > 0 && client.scopes.length === 0) ? "api" : "caller");
-
-// ServiceCode is what a developer pastes into a service.
-export function ServiceCode({ client, purpose: first = likelyPurpose(client) }: { client: Client; purpose?: Purpose }) {
+// ServiceCode is what a developer pastes into an API or a service.
+export function ServiceCode({ client }: { client: Client }) {
 	const cluster = api.useQuery("get", "/api/v1/admin/cluster", {}, { enabled: useMay()("read:cluster") });
 	const defaultAudience = useDefaultAudience();
-	const [purpose, setPurpose] = useState(first);
+	const [purpose, setPurpose] = useState<Purpose>(isAPI(client) || client.cache_lease ? "api" : "caller");
 	const [wanted, setWanted] = useState("");
 	const credential = credentialOf(client);
 	if (credential === "ownKeys" || credential === "certificate") {
@@ -150,7 +151,7 @@ export function ServiceCode({ client, purpose: first = likelyPurpose(client) }: 
 	return (
 		<>
 			<div className="pair">
-				<Select label="Task" name="task" options={Object.entries(tasks)} value={purpose} onChange={({ target }) => setPurpose(target.value as Purpose)} />
+				{!isAPI(client) && <Select label="Task" name="task" options={Object.entries(tasks)} value={purpose} onChange={({ target }) => setPurpose(target.value as Purpose)} />}
 				<Select label="Language" name="language" options={examples.map(([name]) => [name, name])} value={language} onChange={({ target }) => setWanted(target.value)} />
 			</div>
 			<Snippet label={tasks[purpose]} text={code} />

@@ -52,7 +52,7 @@ export function InsecureRedirects({ checked }: { checked?: boolean | null }) {
 }
 
 export function OpenPaths({ paths }: { paths?: string[] | null }) {
-	return <Lines label="Open paths" name="open_paths" values={paths ?? []} placeholder="/api/" hint="Everybody can reach these paths without signing in. One path per line. If a path ends with a slash, all paths below it are open too." />;
+	return <Lines label="Open paths" name="open_paths" values={paths ?? []} placeholder="/api/" hint="Everybody can reach these paths without a sign-in or token. One path per line. If a path ends with a slash, all paths below it are open too." />;
 }
 
 const readRedirects = (entered: Entered) => ({
@@ -136,7 +136,7 @@ export function ScopesAndAudiences({ client }: { client: Editable<Client> }) {
 							<Picker legend="Scopes that the application can request" name="requestable_scopes" source={scopeSource} chosen={client.requestable_scopes} hint="The application can also request the standard OpenID Connect scopes." />
 						</>
 					)}
-					<Audiences label="Audiences" values={client.audiences} hint="The APIs that accept this client's tokens. If the client is an API, list its own audience. If you leave this empty, the audience is Keystone itself." />
+					<Audiences label="Audiences" values={client.audiences} hint="The APIs that accept this client's tokens. If the client also checks tokens, list its own audience too. If you leave this empty, the audience is Keystone itself." />
 				</>
 			)}
 		</EditCard>

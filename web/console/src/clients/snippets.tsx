@@ -7,14 +7,13 @@ import { ProxyConfig } from "./proxy";
 import { SAMLValues } from "./saml";
 import { DirectoryValues } from "./scim";
 import { credentialOf } from "./security";
-import type { Purpose } from "./service";
 import { ServiceCode } from "./servicecode";
 
 const MobileSnippets = lazy(() => import("./mobile"));
 const ProtocolValues = lazy(() => import("./protocolvalues"));
 
 // Snippets are what a developer pastes to use the client. The secret is in them only when it was just made.
-export function Snippets({ client, purpose, system }: { client: Client; purpose?: Purpose; system?: "android" | "ios" }) {
+export function Snippets({ client, system }: { client: Client; system?: "android" | "ios" }) {
 	if (system) {
 		return (
 			<Suspense>
@@ -41,8 +40,9 @@ export function Snippets({ client, purpose, system }: { client: Client; purpose?
 			return <SAMLValues />;
 		case "proxy":
 			return <ProxyConfig client={client} />;
+		case "api":
 		case "service":
-			return <ServiceCode client={client} purpose={purpose} />;
+			return <ServiceCode client={client} />;
 		case "web":
 			return (
 				<Snippet

@@ -15,13 +15,16 @@ import { Loaded } from "../ui/state";
 import { counted, exactly } from "../ui/time";
 import { AccessRules, Report } from "./access";
 import { NewSecret } from "./actions";
+import { APIAudience, APICaching, APIRoutes } from "./api";
 import { ClientClaims } from "./claims";
 import type { Client } from "./client";
 import { ExplainAccess } from "./explain";
-import { isForPeople, kindOf, usesOAuth } from "./kinds";
+import { isAPI, isForPeople, kindOf, usesOAuth } from "./kinds";
 import { DeviceFindings } from "./devicefindings";
 import { LastSignIn } from "./lastsignin";
 import { NetworksField, ProtocolFields, readNetworks, readProtocol } from "./protocolfields";
+import { ProxyConfig } from "./proxy";
+import { Refusals } from "./refusals";
 import { SAMLSettings } from "./saml";
 import { ClientKeys, proofOf, Security } from "./security";
 import { General, Redirects, ScopesAndAudiences, SignIn, Tokens } from "./settings";
@@ -50,7 +53,7 @@ export function ConnectTab({ client }: { client: Editable<Client> }) {
 				<div className="fields">
 					{usesOAuth(row) && row.redirect_uris.length > 0 && <Redirects client={client} />}
 					{row.saml && <SAMLSettings client={rules} />}
-					{row.protocol && (
+					{row.protocol && !isAPI(row) && (
 						<EditCard title="Networks" of={rules} read={readNetworks}>
 							{(row) => <NetworksField protocol={row.protocol ?? undefined} linux={!!row.linux} client={row} />}
 						</EditCard>
@@ -68,6 +71,7 @@ export function ConnectTab({ client }: { client: Editable<Client> }) {
 					{row.client_type === "confidential" && <OtherCredentials client={rules} />}
 				</div>
 			</div>
+			{isAPI(row) && <Folds sections={[{ id: "gateway", title: "Gateway", changed: "", usual: "Let nginx, Caddy or Traefik check the tokens", content: <Card title="Configuration of the gateway"><ProxyConfig client={row} /></Card> }]} />}
 		</>
 	);
 }
@@ -76,13 +80,14 @@ function OtherCredentials({ client }: { client: Editable<Client> }) {
 	const { row } = client;
 	const id = row.client_id;
 	const changes = changesOf(row);
+	const canReplaceSecret = usesOAuth(row) || isAPI(row);
 	const getsOwnTokens = row.grant_types.includes("client_credentials");
 	const keyCount = api.useQuery("get", "/api/v1/admin/clients/{id}/api-keys", { params: { path: { id } } }, { enabled: getsOwnTokens }).data?.api_keys.length;
 	return (
 		<Folds
 			sections={[
-				usesOAuth(row) && { id: "keys", title: "Key or certificate", changed: changes.proof, usual: "Can replace the secret", content: <ClientKeys client={client} /> },
-				usesOAuth(row) && { id: "workload", title: "Workload identity", changed: changes.workload, usual: "Can replace the secret in Kubernetes or a CI job", content: <ClientWorkload client={client} /> },
+				canReplaceSecret && { id: "keys", title: "Key or certificate", changed: changes.proof, usual: "Can replace the secret", content: <ClientKeys client={client} /> },
+				canReplaceSecret && { id: "workload", title: "Workload identity", changed: changes.workload, usual: "Can replace the secret in Kubernetes or a CI job", content: <ClientWorkload client={client} /> },
 				getsOwnTokens && { id: "api-keys", title: "API keys", changed: summaryOf(keyCount && counted(keyCount, "key")), usual: "For programs that can't request tokens", content: <APIKeys id={id} of={row} service /> },
 				{ id: "credentials", title: "All credentials", changed: "", usual: "Who created each of them, and when", content: <AllCredentials id={id} service /> },
 			]}
@@ -98,6 +103,18 @@ export function AccessTab({ client }: { client: Editable<Client> }) {
 	const report = may("read:users") && <Report id={row.client_id} />;
 	if (row.protocol === "scim") {
 		return <ScopesAndAudiences client={client} />;
+	}
+	if (isAPI(row)) {
+		return (
+			<div className="columns">
+				<div className="fields">
+					<APIAudience client={rules} />
+					<AccessRules client={rules} />
+					<APIRoutes client={needing(client, "open_client")} />
+				</div>
+				{report}
+			</div>
+		);
 	}
 	if (kindOf(row).id === "service") {
 		const people = (
@@ -142,7 +159,7 @@ export function SettingsTab({ client }: { client: Editable<Client> }) {
 	const oauth = usesOAuth(row);
 	const hasLook = row.redirect_uris.length > 0 && allows(row, "set_client_look");
 	const look = api.useQuery("get", "/api/v1/admin/clients/{id}/look", { params: { path: { id: row.client_id } } }, { enabled: hasLook }).data;
-	const hasSecurity = oauth || row.is_trusted || (!!row.saml && !!changes.security);
+	const hasSecurity = oauth || isAPI(row) || row.is_trusted || (!!row.saml && !!changes.security);
 	return (
 		<>
 			<General client={client} />
@@ -150,8 +167,9 @@ export function SettingsTab({ client }: { client: Editable<Client> }) {
 				sections={[
 					hasLook && { id: "look", title: "Logo and color", changed: summaryOf(look?.logo && "Its own logo", look?.color), usual: "Same as on all sign-in pages", content: <ClientLook client={row} /> },
 					oauth && { id: "sign-in", title: "Sign-in options", changed: changes.signIn, usual: "Defaults for grant types, PKCE and signing out", rare: !isForPeople(row), content: <SignIn client={client} /> },
-					{ id: "claims", title: "Claims", changed: changes.claims, usual: "Only the standard claims", rare: !isForPeople(row), content: <ClientClaims client={needing(client, "open_client")} /> },
+					{ id: "claims", title: "Claims", changed: changes.claims, usual: "Only the standard claims", rare: !isForPeople(row) && !isAPI(row), content: <ClientClaims client={needing(client, "open_client")} /> },
 					oauth && { id: "tokens", title: "Tokens", changed: changes.tokens, usual: "Default lifetimes and format, no caching", content: <Tokens client={client} /> },
+					isAPI(row) && { id: "tokens", title: "Caching", changed: summaryOf(row.cache_lease && "Can cache token checks"), usual: "Asks Keystone about each request", content: <APICaching client={client} /> },
 					hasSecurity && { id: "security", title: "Security", changed: changes.security, usual: "Any network, no separate rate limit", content: <Security client={rules} /> },
 					!row.protocol && { id: "passkeys", title: "App passkeys", changed: changes.passkeys, usual: "No apps or other websites", rare: kindOf(row).id !== "native", content: <ClientPasskeys client={rules} /> },
 					oauth && { id: "keycloak", title: "Keycloak", changed: changes.keycloak, usual: "For applications written for Keycloak", rare: true, content: <ClientKeycloak client={rules} /> },
@@ -183,7 +201,10 @@ export function ActivityTab({ client }: { client: Client }) {
 	return (
 		<div className="columns">
 			<WhyRefused client={client} />
-			<div className="fields">{may("read:audit") && <History id={client.client_id} isClient />}</div>
+			<div className="fields">
+				{isAPI(client) && may("admin:tokens") && <Refusals client={client.client_id} />}
+				{may("read:audit") && <History id={client.client_id} isClient />}
+			</div>
 		</div>
 	);
 }
@@ -192,7 +213,7 @@ export function ActivityTab({ client }: { client: Client }) {
 function WhyRefused({ client }: { client: Client }) {
 	const may = useMay();
 	const address = useAddress();
-	const [explainsPeople, explainsTokens] = [may("read:users"), usesOAuth(client) && may("admin:tokens")];
+	const [explainsPeople, explainsTokens] = [may("read:users"), (usesOAuth(client) || isAPI(client)) && may("admin:tokens")];
 	const [wantsToken, setWantsToken] = useState(address.get("tab") === "explain-token" || (!isForPeople(client) && !address.get("explain")));
 	if (!explainsPeople && !explainsTokens) {
 		return null;

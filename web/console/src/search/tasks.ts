@@ -9,7 +9,8 @@ interface Task {
 export const tasks: Task[] = [
 	{ title: "Connect a web or mobile app", path: "/clients?new=1&kind=app", scope: "write:clients", also: "add new application client oauth openid oidc saml sso android ios" },
 	{ title: "Protect a website that has no sign-in", path: "/clients?new=1&kind=proxy", scope: "write:clients", also: "connect proxy nginx caddy traefik forward auth" },
-	{ title: "Connect an API or service", path: "/clients?new=1&kind=service", scope: "write:clients", also: "add new tokens introspection audience sdk machine" },
+	{ title: "Protect an API", path: "/clients?new=1&kind=api", scope: "write:clients", also: "connect add new tokens introspection audience sdk gateway routes" },
+	{ title: "Connect a service that calls an API", path: "/clients?new=1&kind=service", scope: "write:clients", also: "add new tokens machine batch job" },
 	{ title: "Connect Wi-Fi or a VPN", path: "/clients?new=1&kind=radius", scope: "write:clients", also: "add set up radius wlan wireless 802.1x eap vlan switch access point" },
 	{ title: "Connect a NAS or another LDAP application", path: "/clients?new=1&kind=ldap", scope: "write:clients", also: "add set up synology truenas proxmox" },
 	{ title: "Connect Linux hosts", path: "/clients?new=1&kind=linux", scope: "write:clients", also: "add set up ssh sudo sssd servers" },
