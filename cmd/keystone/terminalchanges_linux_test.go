@@ -230,7 +230,7 @@ var (
 		"access report", "analytics", "api-key suspended", "audit", "authority export", "ssh authority export", "bench", "client ldap", "client linux", "cluster join-command",
 		"completion", "doctor", "dump", "group members", "health", "import mapping", "import test-login", "key public", "openapi",
 		"proxy config", "secret generate", "secret new", "site accounts", "site audit", "site blocks", "site preview", "site readiness",
-		"user factors", "user unsent-emails", "restore list", "support-bundle", "upgrade undo", "version",
+		"user factors", "user unsent-emails", "restore list", "support-bundle", "token refusals", "upgrade undo", "version",
 	}
 	// These print the same sentences for people and for scripts, so their own tests see them.
 	alwaysInSentences = []string{"authority add-domain", "authority issue", "authority renew", "authority retire", "backup copy", "backup extract", "restore resume", "restore confirm", "recovery-kit create", "cluster compact", "cluster confirm-date", "cluster renumber", "cluster set-time", "cluster repair-clock", "cluster replace-keys", "debug profile", "dev", "init", "login", "secret replace", "secret rotate", "serve", "ssh login", "sync"}

@@ -19,7 +19,7 @@ var wordings = map[Decision]wording{
 	UserDisabled:         {Stopped, "disabled", "", "Enable the account."},
 	UserExpired:          {Stopped, "expired", "The account has expired.", "Extend it, or remove its expiry."},
 	OrganizationDisabled: {Stopped, "organization disabled", "", "Enable the organization."},
-	UserBlocked:          {Stopped, "blocked", "", "Unblock the person at this site."},
+	UserBlocked:          {Stopped, "blocked", "", "Unblock the person at this site with keystone site unblock."},
 	ProviderWithdrawn: {Stopped, "no enabled provider", "The identity provider with which the person signs in is " +
 		"disabled, is no longer connected to the account, or no longer admits their organization.",
 		"Enable the provider, or give the person another way to sign in."},

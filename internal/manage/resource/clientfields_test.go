@@ -15,7 +15,8 @@ import (
 // TestPlainFieldsAgreeInImportAPIAndExport sets one field at a time, so it finds a line of the list that is missing or mixes up two fields.
 func TestPlainFieldsAgreeInImportAPIAndExport(t *testing.T) {
 	converted := []string{"AllowedRoles", "AllowedGroups", "TokenRoles", "ServiceRoles", "SudoGroup", "PasskeyOrigins", "Organization"}
-	samples := []any{true, int64(7), "text", []string{"text"}}
+	const text = "GET /trades=read:trades" // which is also a route
+	samples := []any{true, int64(7), text, []string{text}}
 	org := testorg.New(t)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[api.ClientDetails]()) {
 		i := slices.IndexFunc(samples, func(sample any) bool { return reflect.TypeOf(sample) == f.Type })
