@@ -92,7 +92,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	}
 
 	if b.takesRest {
-		marks = withholdClientRules(&row, old, p, marks, rec)
+		marks = withholdClientRules(b.m, &row, old, p, marks, rec)
 	}
 
 	c := b.mergedClient(row, old, exists, p, rec)

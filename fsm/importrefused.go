@@ -243,7 +243,9 @@ func (b *importing) noteBlocked(key ImportedKey) {
 
 // withholdClientRules lets a refused row change a client's sign-in settings and access rules only if it narrows them. If the row may
 // both give and take access, the client is disabled. It returns the marks of the details to merge.
-func withholdClientRules(row *ImportedClient, old iam.Client, p *columnGroups, details []byte, rec iam.Imported) []byte {
+func withholdClientRules(
+	m Meta, row *ImportedClient, old iam.Client, p *columnGroups, details []byte, rec iam.Imported,
+) []byte {
 	wanted := old
 	if p.optionalChanged(clientSignIn, rec.Marks, old.Configured()) {
 		wanted.SignIn = row.Client.SignIn
@@ -254,7 +256,7 @@ func withholdClientRules(row *ImportedClient, old iam.Client, p *columnGroups, d
 	}
 
 	clientDetails.merge(&wanted, &row.Client, rec.Details, withMarksOf(details, rec.Details, clientPreviousSecretDetail, clientHoldDetail))
-	if clientAllowsNoMore(wanted, old) {
+	if clientAllowsNoMore(m, wanted, old) {
 		return details
 	}
 
@@ -263,7 +265,7 @@ func withholdClientRules(row *ImportedClient, old iam.Client, p *columnGroups, d
 	if !slices.Equal(wanted.AllowedIPs, old.AllowedIPs) {
 		p.marks = withMarksOf(p.marks, rec.Marks, clientLimits)
 	}
-	if !clientAllowsNoMore(old, wanted) {
+	if !clientAllowsNoMore(m, old, wanted) {
 		disableUntilCorrected(row, old, p)
 	}
 	return withMarksOf(rec.Details, details, clientPreviousSecretDetail, clientHoldDetail)
@@ -278,7 +280,12 @@ func disableUntilCorrected(row *ImportedClient, old iam.Client, p *columnGroups)
 }
 
 // clientAllowsNoMore tells whether c is certain to allow nothing that other does not. Fields that it can't rank must be equal.
-func clientAllowsNoMore(c, other iam.Client) bool {
+func clientAllowsNoMore(m Meta, c, other iam.Client) bool {
+	// A client with default grants gets the password grant when it loses its last redirect URI.
+	if m.Version.Has(iam.OneWayToChange) && lacks(other.GrantTypes(), c.GrantTypes()) {
+		return false
+	}
+
 	addsAddress := lacks(other.RedirectURIs, c.RedirectURIs) || lacks(other.LogoutURIs, c.LogoutURIs) ||
 		lacks(other.WebOrigins, c.WebOrigins) || lacks(other.OpenPaths, c.OpenPaths)
 

@@ -265,6 +265,7 @@ func TestRefusedClientGainsNothing(t *testing.T) {
 		"added URI":    {func(to *iam.Client) { to.RedirectURIs = []string{a, b, c} }, false, true},
 		"removed URI":  {func(to *iam.Client) { to.RedirectURIs = []string{a} }, true, true},
 		"replaced URI": {func(to *iam.Client) { to.RedirectURIs = []string{a, c} }, false, false},
+		"no URI":       {func(to *iam.Client) { to.RedirectURIs = nil }, false, false}, // adds the password grant
 		"any group":    {func(to *iam.Client) { to.AllowedGroups = nil }, false, true},
 		"any address":  {func(to *iam.Client) { to.AllowedIPs = nil }, false, true},
 		"no factor":    {func(to *iam.Client) { to.SecondFactor = false }, false, true},
