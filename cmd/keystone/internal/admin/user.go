@@ -76,7 +76,7 @@ func userState(u api.User) string {
 		words = append(words, "unconfirmed")
 	}
 	if u.EmailInDoubt {
-		words = append(words, "address in doubt since a recovery")
+		words = append(words, "address in doubt since a recovery or a move")
 	}
 	if u.IsSuperuser {
 		words = append(words, "superuser")

@@ -60,7 +60,8 @@ func verifyAddresses(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 			continue
 		}
 		if u.EmailInDoubt {
-			fmt.Fprintf(cmd.ErrOrStderr(), "Skipped the recovered user %s, because a thief may read the mailbox %s.\n",
+			fmt.Fprintf(cmd.ErrOrStderr(),
+				"Skipped the recovered or moved user %s, because somebody else may read the mailbox %s.\n",
 				printable(u.Username), printable(u.Email))
 			continue
 		}

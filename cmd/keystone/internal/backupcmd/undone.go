@@ -84,7 +84,7 @@ func printUndoneChanges(cmd *cobra.Command, list api.UndoneChanges) error {
 }
 
 var countedByEffect = map[string]string{
-	undone.EffectSuspended: "users or clients",
+	undone.EffectSuspended: "users, clients, organizations or providers",
 	undone.EffectEnded:     "credentials",
 	undone.EffectListed:    "rules or keys",
 }
