@@ -152,7 +152,7 @@ func providers(s *resource.Service) section {
 		},
 		remark: func(old iam.Provider, spec api.ProviderRequest) (string, bool) {
 			if old.ID.IsZero() && !spec.ClientSecret.Sent && spec.Kind != string(iam.ProviderSAML) {
-				return "has no client_secret.", false
+				return "gets no secret unless its entry has \"client_secret\".", false
 			}
 			return staysOff(old.Disabled, spec.Enabled.Sent, "enabled"), false
 		},
@@ -243,9 +243,16 @@ func remarkOnClient(old iam.Client, spec api.ClientSpec) (note string, skip bool
 	case !old.ID.IsZero():
 		return staysOff(!old.Active, spec.IsActive.Sent, "is_active"), false
 	case spec.ClientSecret == "" && !hasKeys && spec.SAML.Value == nil && spec.ClientType.Value != string(iam.Public):
-		return "gets a random secret, which this command does not show. To get a secret that you know, add \"client_secret\" to the client's entry, or run keystone client rotate-secret.", false
+		return noteOnRandomSecret("client_secret", "client rotate-secret"), false
 	}
 	return "", false
+}
+
+// noteOnRandomSecret is about a new entry that came without a secret. The file may still have one, because
+// apply --no-secrets leaves it out of the request.
+func noteOnRandomSecret(field, command string) string {
+	return "gets a random secret unless its entry has \"" + field + "\". This command does not show a random secret. " +
+		"To replace it with one that you know, run keystone " + command + "."
 }
 
 func spareClient(r *store.Reader, caller Caller, c iam.Client) string {
@@ -292,7 +299,7 @@ func webhooks(s *resource.Service) section {
 		shorten: func(spec *api.WebhookSpec) { omitEnabled(&spec.Enabled) },
 		remark: func(old iam.Stream, spec api.WebhookSpec) (string, bool) {
 			if old.ID.IsZero() && spec.Secret == "" && !strings.HasPrefix(spec.URL.Value, "syslog") {
-				return "gets a random secret, which this command does not show. To get a secret that you know, add \"secret\" to the webhook's entry, or run keystone webhook rotate-key.", false
+				return noteOnRandomSecret("secret", "webhook rotate-key"), false
 			}
 			return staysOff(old.State != iam.StreamOn, spec.Enabled.Sent, "enabled"), false
 		},
