@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"net/textproto"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +23,8 @@ const (
 	endOfColumn    = "\xff"
 	valueSeparator = "\xfe"
 )
+
+var decimalForm = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,14})\.[0-9]{1,15}$`)
 
 // Catalog has the claims of all APIs. It never changes.
 type Catalog struct {
@@ -114,14 +117,8 @@ func (c *Catalog) Layout(clientID string) *Layout { return c.layouts[clientID] }
 
 // RowOf returns a person's present values.
 func (c *Catalog) RowOf(r *store.Reader, s *access.Subject) (row []byte) {
-	anyAPI := new(iam.Client) // an API has none of the options that change a value
 	for _, source := range c.sources {
-		values := claimValues(r, s, anyAPI, source)
-		if !source.IsList() {
-			values = values[:min(len(values), 1)]
-		}
-
-		for i, value := range values {
+		for i, value := range valuesForAPI(r, s, source) {
 			if i > 0 {
 				row = append(row, valueSeparator...)
 			}
@@ -130,6 +127,27 @@ func (c *Catalog) RowOf(r *store.Reader, s *access.Subject) (row []byte) {
 		row = append(row, endOfColumn...)
 	}
 	return row
+}
+
+// valuesForAPI returns no value if the person's own does not fit the claim's type. The default could be a higher limit.
+func valuesForAPI(r *store.Reader, s *access.Subject, source iam.Claim) []string {
+	anyAPI := new(iam.Client) // an API has none of the options that change a value
+	if source.IsList() {
+		return claimValues(r, s, anyAPI, source)
+	}
+
+	asText := source
+	asText.Type = ""
+	values := claimValues(r, s, anyAPI, asText)
+	if len(values) == 0 {
+		return nil
+	}
+
+	isDecimal := source.Type == iam.ClaimNumber && decimalForm.MatchString(values[0])
+	if !isDecimal && !source.Takes(values[0]) {
+		return nil
+	}
+	return values[:1]
 }
 
 // IsEmpty tells whether the API has no claims, and so needs no row.

@@ -107,6 +107,20 @@ func TestEachAPIGetsOnlyItsOwnClaims(t *testing.T) {
 	}
 }
 
+func TestDefaultOfAnAPIReplacesOnlyAMissingValue(t *testing.T) {
+	f := build(t)
+	api := f.putAPI(t, "trades", iam.Claim{Name: "limit", From: "attributes.limit", Type: iam.ClaimNumber, Value: "1000"})
+	raw := f.tokenOfWeb(t, f.person, "trades")
+	f.wantAnswerEnding(t, api, raw, 0, `,"limit":1000`)
+
+	for value, want := range map[string]string{
+		"99": "99", "99.50": "99.50", "-0.5": "-0.5", "1,000": "null", "007": "null", "5.": "null", "none": "null",
+	} {
+		f.setAttributes(t, f.person, map[string]string{"limit": value})
+		f.wantAnswerEnding(t, api, raw, 0, `,"limit":`+want)
+	}
+}
+
 func TestTokenIsForAnAPIOnlyThroughAClientThatListsIt(t *testing.T) {
 	f := build(t)
 	api := f.putAPI(t, "trades")
