@@ -138,7 +138,7 @@ type AccessLoss struct {
 	// For each client, by client_id, what it loses itself, in words: its secret, a scope, or access to an application.
 	Clients map[string][]string `json:"clients,omitempty"`
 	// The losses in sentences. Absent if nobody loses anything.
-	Effects []string `json:"effects,omitzero"`
+	Sentences []string `json:"sentences,omitzero"`
 	// Only in the preview for one user: a sentence on whether they could sign in afterward, if that changes.
 	Afterward string `json:"afterward,omitzero"`
 	// How many people would have to set up a second factor. This alone does not count toward the total in `people`.

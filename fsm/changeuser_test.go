@@ -31,31 +31,38 @@ var (
 var lossesOfUser = []lossOfUser{
 	{
 		"disabled", func(u *iam.User) { u.Active = false },
-		iam.UndoneChange{Kind: iam.UndoneDisabling}, "user.disabled", signsOut,
+		iam.UndoneChange{Kind: iam.UndoneDisabling},
+		"user.disabled", signsOut,
 	},
 	{
 		"outsider", func(u *iam.User) { u.Outsider = true },
-		iam.UndoneChange{Kind: iam.UndoneOutsider}, "user.outsider_changed", signsOut,
+		iam.UndoneChange{Kind: iam.UndoneOutsider},
+		"user.outsider_changed", signsOut,
 	},
 	{
 		"expired", func(u *iam.User) { u.ExpiresAt = epoch - 1e9 },
-		iam.UndoneChange{Kind: iam.UndoneExpiry, Until: epoch - 1e9}, store.AuditAccountEnd, signsOut,
+		iam.UndoneChange{Kind: iam.UndoneExpiry, Until: epoch - 1e9},
+		store.AuditAccountEnd, signsOut,
 	},
 	{
 		"expires", func(u *iam.User) { u.ExpiresAt = epoch.Add(time.Hour) },
-		iam.UndoneChange{Kind: iam.UndoneExpiry, Until: epoch.Add(time.Hour)}, store.AuditAccountEnd, onlyNoted,
+		iam.UndoneChange{Kind: iam.UndoneExpiry, Until: epoch.Add(time.Hour)},
+		store.AuditAccountEnd, onlyNoted,
 	},
 	{
 		"role", func(u *iam.User) { *u = u.WithoutMemberships(func(id iam.ID) bool { return id == crew }) },
-		iam.UndoneChange{Kind: iam.UndoneRoleLoss, Item: crew}, "user.roles_changed", onlyNoted,
+		iam.UndoneChange{Kind: iam.UndoneRoleLoss, Item: crew},
+		"user.roles_changed", onlyNoted,
 	},
 	{
 		"group", func(u *iam.User) { *u = u.WithoutMemberships(func(id iam.ID) bool { return id == deck }) },
-		iam.UndoneChange{Kind: iam.UndoneGroupLoss, Item: deck}, "user.groups_changed", onlyNoted,
+		iam.UndoneChange{Kind: iam.UndoneGroupLoss, Item: deck},
+		"user.groups_changed", onlyNoted,
 	},
 	{
 		"mailbox", func(u *iam.User) { u.Email, u.Verified = "", false },
-		iam.UndoneChange{Kind: iam.UndoneEmail, Slot: iam.SlotEmail}, "user.email_changed",
+		iam.UndoneChange{Kind: iam.UndoneEmail, Slot: iam.SlotEmail},
+		"user.email_changed",
 		aftermath{stored: true, requestEnded: true, audited: true},
 	},
 }

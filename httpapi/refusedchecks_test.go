@@ -86,7 +86,7 @@ func TestRefusedChecksAreRecorded(t *testing.T) {
 	s.noLease.Store(false)
 	expect("d", "temporarily_unavailable demo")
 
-	limited := s.limited("tokens", "admin:tokens")
+	limited := s.limited("auditor", "read:audit")
 	subject := func(token, id string) string { return s.recordedChecks(token, id)[0].Subject }
 	if subject(s.admin.AccessToken, "short") == "" || subject(s.admin.AccessToken, "forged") != "" || subject(limited, "short") != "" {
 		t.Error("a subject must be shown exactly for a genuine token, and with read:users")

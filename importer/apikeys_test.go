@@ -37,7 +37,12 @@ func applicationWithKeys(t *testing.T, tables string) *application {
 
 func (a *application) createShop() {
 	a.Helper()
-	_, err := a.node.Operator().CreateClient(a.Context(), api.CreateClientRequest{ClientID: "shop", Name: "Shop", Scopes: []string{"read:profile"}})
+	operator, scopes := a.node.Operator(), []string{"read:orders"}
+	_, err := operator.CreateScope(a.Context(), api.CreateScopeRequest{Name: scopes[0]})
+	a.check(err)
+	_, err = operator.PatchRole(a.Context(), "user", api.PatchRoleRequest{Scopes: api.To(scopes)})
+	a.check(err)
+	_, err = operator.CreateClient(a.Context(), api.CreateClientRequest{ClientID: "shop", Name: "Shop", Scopes: scopes})
 	a.check(err)
 }
 
@@ -86,7 +91,7 @@ func (a *application) syncKeys(sql string) error {
 	a.Helper()
 	testimport.Execute(a.T, a.url, sql)
 	o := testimport.Syncing(a.T, a.node)
-	o.Method = follow.Polling
+	o.Method, o.DeleteAfter = follow.Polling, time.Hour
 	return follow.Sync(a.Context(), a.open(), o)
 }
 
@@ -183,7 +188,7 @@ func TestKeysOfLaravelSanctum(t *testing.T) {
 			last_used_at timestamp(0), expires_at timestamp(0), created_at timestamp(0), updated_at timestamp(0));
 		INSERT INTO personal_access_tokens (tokenable_type, tokenable_id, name, token, abilities, expires_at) VALUES
 			('App\Models\User', 1, 'Phone', '%s', '["*"]', NULL),
-			('App\Models\User', 2, 'Export', '%s', '["read:profile","orders\/read","admin:users"]', now() + interval '9 days'),
+			('App\Models\User', 2, 'Export', '%s', '["read:orders","orders\/read","admin:users"]', now() + interval '9 days'),
 			('App\Models\AdminUser', 1, 'Other', '%s', '["*"]', NULL),
 			('App\Models\User', 1, 'Expired', '%s', '["*"]', now() - interval '9 days'),
 			('App\Models\User', 99, 'Orphan', '%s', '["*"]', NULL)`,
@@ -198,10 +203,10 @@ func TestKeysOfLaravelSanctum(t *testing.T) {
 	for _, name := range []string{"admin", "expired", "orphan"} {
 		a.expectKey(false, "3|"+oldKey(name), name)
 	}
-	if said := a.expectKey(true, "1|"+oldKey("ann"), "with all abilities"); !strings.Contains(said.Scope, "read:profile") {
+	if said := a.expectKey(true, "1|"+oldKey("ann"), "with all abilities"); !strings.Contains(said.Scope, "read:orders") {
 		t.Errorf("the scope of * is %q", said.Scope)
 	}
-	if said := a.expectKey(true, "2|"+oldKey("bob"), "with some abilities"); said.Scope != "read:profile" {
+	if said := a.expectKey(true, "2|"+oldKey("bob"), "with some abilities"); said.Scope != "read:orders" {
 		t.Errorf("the scope is %q", said.Scope)
 	}
 
@@ -234,7 +239,7 @@ func TestKeysThatAreNotImported(t *testing.T) {
 		{"key_hash", "bytea", `\x` + hashOfKey("good"), `('tiny-secret')`, "not a SHA-256"},
 	} {
 		t.Run(c.field+" "+c.kind, func(t *testing.T) {
-			a := applicationWithKeys(t, fmt.Sprintf(`CREATE TABLE api_keys (%[1]s %[2]s, client_id text DEFAULT 'shop', scopes text[] DEFAULT '{read:profile}');
+			a := applicationWithKeys(t, fmt.Sprintf(`CREATE TABLE api_keys (%[1]s %[2]s, client_id text DEFAULT 'shop', scopes text[] DEFAULT '{read:orders}');
 				INSERT INTO api_keys (%[1]s) VALUES ('%[3]s'), %[4]s`, c.field, c.kind, c.good, c.rows))
 			a.mapping = mapping.Mapping{Tables: map[string]mapping.Table{"api_keys": {}}}
 
@@ -249,7 +254,7 @@ func TestKeysThatAreNotImported(t *testing.T) {
 			}
 
 			a.expectKey(false, oldKey("twin"), "in two rows")
-			if said := a.expectKey(true, oldKey("good"), "beside refused rows"); said.Scope != "read:profile" {
+			if said := a.expectKey(true, oldKey("good"), "beside refused rows"); said.Scope != "read:orders" {
 				t.Errorf("the scope is %q", said.Scope)
 			}
 		})

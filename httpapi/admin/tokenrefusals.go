@@ -18,7 +18,7 @@ func (a *API) tokenRefusalsRoute() engine.Route {
 		Method:     "GET",
 		Path:       "/tokens/refusals",
 		Handle:     engine.Handle(a.listTokenRefusals),
-		Permission: iam.ScopeAdminTokens,
+		Permission: iam.ScopeReadAudit,
 		Alone:      true,
 		Doc: engine.Doc{
 			Tag:     "Clients",

@@ -5,8 +5,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/valyala/fasthttp"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // VerifyPath is where proxies ask whether a request may pass.

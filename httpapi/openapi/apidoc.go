@@ -48,7 +48,7 @@ var apiDoc = map[string]string{
 	"AccessLoss.clients":                                 "For each client, by client_id, what it loses itself, in words: its secret, a scope, or access to an application.",
 	"AccessLoss.credentials":                             "For each other type of credential, such as `password` or `passkey`, how many end. Disabled accounts count too.",
 	"AccessLoss.device_passwords":                        "How many device passwords stop working.",
-	"AccessLoss.effects":                                 "The losses in sentences. Absent if nobody loses anything.",
+	"AccessLoss.sentences":                               "The losses in sentences. Absent if nobody loses anything.",
 	"AccessLoss.partial":                                 "Whether there were too many people to check them all. The numbers are then lower bounds.",
 	"AccessLoss.people":                                  "How many people lose any kind of access: an application, a role, a scope, a group, an identity provider, a site, an API key or the ability to sign in.",
 	"AccessLoss.providers":                               "For each identity provider, by name, how many people can no longer sign in with that provider.",

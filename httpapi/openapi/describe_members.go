@@ -300,7 +300,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"on_device": []string{"password", "passkey"}, "changed_at_provider": false, "AccountRecovery.next_steps": []string{},
 	"reset_mailbox": "alice@example.com", "ended_renewals": leftOut{}, "EndedRenewals.names": []string{"wiki.example.com"},
 	"OneTimeCode.code": "k3fa-x7qm-2dnb", "OneTimeCodeRequest.expires_in": 3600, "User.locked_by": leftOut{}, "User.protected_because": leftOut{},
-	"obstacle": leftOut{}, "AccessLoss.credentials": leftOut{}, "AccessLoss.clients": leftOut{}, "AccessLoss.effects": leftOut{}, "afterward": leftOut{},
+	"obstacle": leftOut{}, "AccessLoss.credentials": leftOut{}, "AccessLoss.clients": leftOut{}, "AccessLoss.sentences": leftOut{}, "afterward": leftOut{},
 	"User.no_access": leftOut{}, "User.suspended_by": leftOut{}, "User.credentials_kept_until": leftOut{},
 	"AccessLoss.suspended": leftOut{}, "suspended_device_passwords": leftOut{}, "unconfirmed_leavers": leftOut{}, "unchecked": leftOut{},
 	"password_lost": leftOut{}, "email_reset_held": leftOut{}, "SetupLink.warning": leftOut{}, "PasswordSet.warning": leftOut{}, "sheet": leftOut{},

@@ -2,7 +2,7 @@ package iam
 
 import "crypto/sha256"
 
-// AllScopes, as a scope of an imported API key, stands for the scopes that the key's owner has.
+// AllScopes stands, in an imported API key, for the scopes that the key's owner has.
 const AllScopes = "*"
 
 // RuleOwnerAwaited marks an API key that is skipped until its owner exists and is enabled.

@@ -33,7 +33,7 @@ func TestInvalidRoutes(t *testing.T) {
 		c := Client{OpenPaths: []string{"/health", "/docs/"}}
 		c.Protocol = ProtocolAPI
 		c.Routes = ParseRoutes(strings.Split(routes, "|"))
-		if refusal, _ := c.checkRoutes().(*Error); refusal == nil || !strings.Contains(fmt.Sprint(refusal.Fields), want) { //nolint:errorlint // it is not wrapped
+		if refusal, _ := c.checkRoutes().(*Error); refusal == nil || !strings.Contains(fmt.Sprint(refusal.Fields), want) {
 			t.Errorf("%s: %v, want %q", routes, refusal, want)
 		}
 	}

@@ -15,7 +15,7 @@ func (s site) says(r api.AccessPreviewRequest, want string) {
 	loss, err := s.caller.PreviewAccess(s.t.Context(), r)
 	must(s.t, err)
 
-	got := strings.TrimSpace(strings.Join(loss.Effects, " ") + " " + loss.Afterward)
+	got := strings.TrimSpace(strings.Join(loss.Sentences, " ") + " " + loss.Afterward)
 	if !strings.Contains(got, want) || (want == "" && got != "") {
 		s.t.Errorf("%+v says %q, want %q", r, got, want)
 	}
@@ -87,7 +87,7 @@ clients:
 
 	planned, err := s.try(strings.Replace(services, "CLIENT", "CLIENT2", 1), dry)
 	must(t, err)
-	if got := strings.Join(planned.Loss.Effects, " "); got != "The client batch would lose the secret that it uses now." {
+	if got := strings.Join(planned.Loss.Sentences, " "); got != "The client batch would lose the secret that it uses now." {
 		t.Errorf("another secret in the file: %q", got)
 	}
 }

@@ -41,7 +41,7 @@ func countLoss(ctx context.Context, before *store.Store, fork *resource.Service,
 			total = c.Count(ctx)
 			total.SiteLosses = site.Losses(was, is)
 			total.Unchecked = unchecked
-			total.Effects = loss.Describe(*total, false)
+			total.Sentences = loss.Describe(*total, false)
 			return nil
 		})
 	})
@@ -133,7 +133,7 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 		}
 
 		total, total.Refused = *counted, refused
-		total.Effects, total.Afterward = loss.Describe(total, isOfOnePerson), afterward
+		total.Sentences, total.Afterward = loss.Describe(total, isOfOnePerson), afterward
 		total.Warnings, err = warnOfProviderChanges(before, fork, caller)
 		return err
 	})

@@ -20,7 +20,7 @@ type dialect string
 
 const (
 	configurationDialect dialect = "parse"
-	secretlessDialect    dialect = "parse-without-secrets"
+	secretlessDialect    dialect = "parse-without-secrets" //nolint:gosec // the name of a function
 	seedDialect          dialect = "parse-seed"
 )
 

@@ -76,6 +76,8 @@ func pastedToken(text string) string {
 
 func (s *Service) verdictOn(m access.Moment, f view.Finding, reader *iam.Client, raw string) tokenVerdict {
 	stage := string(f.Stage)
+	reader = cmp.Or(reader, new(iam.Client)) // the operator is no client, and has no rules
+
 	switch f.Stage {
 	case view.StageSignature:
 		return s.verdictOnFlaw(f.Flaw, token.UnverifiedClaims(raw))

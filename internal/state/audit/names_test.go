@@ -61,7 +61,8 @@ func TestEitherNameFindsTheWholeHistory(t *testing.T) {
 		{"role", "shop", []fsm.Command{&fsm.PutRole{Role: iam.Role{ID: id, Name: "shop"}}}, &fsm.DeleteRole{ID: id}, "saved"},
 		{"group", "shop", []fsm.Command{&fsm.PutGroup{Group: iam.Group{ID: id, Name: "shop"}}}, &fsm.DeleteGroup{ID: id}, "saved"},
 		{
-			"organization", "org/shop", []fsm.Command{&fsm.PutOrganization{Organization: iam.Organization{ID: id, Name: "shop"}}},
+			"organization", "org/shop",
+			[]fsm.Command{&fsm.PutOrganization{Organization: iam.Organization{ID: id, Name: "shop"}}},
 			&fsm.DeleteOrganization{ID: id}, "created",
 		},
 	} {

@@ -20,7 +20,7 @@ async function preview({ kind, name, names, action, change, delete: deleted }: P
 }
 
 // described has the server's sentences. It is empty if nobody is affected.
-const described = (loss: Schemas["AccessLoss"]) => [...(loss.effects ?? []), ...(loss.warnings ?? [])].join(" ");
+const described = (loss: Schemas["AccessLoss"]) => [...(loss.sentences ?? []), ...(loss.warnings ?? [])].join(" ");
 
 // The questions about these kinds describe a loss themselves, which "Nobody would lose access" would seem to contradict.
 const describesOwnLoss: string[] = ["client", "members", "provider", "user"];
@@ -34,7 +34,7 @@ export function PersonLoses({ planned, more = [] }: { planned: Planned; more?: s
 	return (
 		<div className="consequences" aria-live="polite">
 			<ul>
-				{[...(data?.effects ?? []), ...(data?.afterward ? [data.afterward] : []), ...more].map((line) => (
+				{[...(data?.sentences ?? []), ...(data?.afterward ? [data.afterward] : []), ...more].map((line) => (
 					<li key={line}>{line}</li>
 				))}
 			</ul>

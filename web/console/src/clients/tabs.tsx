@@ -202,7 +202,7 @@ export function ActivityTab({ client }: { client: Client }) {
 		<div className="columns">
 			<WhyRefused client={client} />
 			<div className="fields">
-				{isAPI(client) && may("admin:tokens") && <Refusals client={client.client_id} />}
+				{isAPI(client) && may("read:audit") && <Refusals client={client.client_id} />}
 				{may("read:audit") && <History id={client.client_id} isClient />}
 			</div>
 		</div>
