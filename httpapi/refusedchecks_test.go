@@ -7,6 +7,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/httpapi/engine"
 )
 
 func (s *stack) recordedChecks(token, requestID string) []api.RecordedCheck {
@@ -17,6 +18,19 @@ func (s *stack) recordedChecks(token, requestID string) []api.RecordedCheck {
 		s.t.Fatalf("%d %s", a.status, a.body)
 	}
 	return found.Checks
+}
+
+func TestCheckThatWaitsForTheLeaderIsRecorded(t *testing.T) {
+	s := newShortStack(t, false)
+	s.off.Store(true)
+	s.wait.Store(int64(engine.SlowCheck))
+	s.open().ask(about(s.user, basicHeader(s.client), "X-Request-ID: frozen"))
+	s.wait.Store(0)
+
+	checks := s.recordedChecks(s.admin.AccessToken, "frozen")
+	if len(checks) != 1 || checks[0].Reason != "slow" || checks[0].ClientID != "demo" {
+		t.Errorf("the record has %+v", checks)
+	}
 }
 
 func TestRefusedChecksAreRecorded(t *testing.T) {

@@ -34,6 +34,7 @@ type shortStack struct {
 	*stack
 	off, noLease atomic.Bool
 	general      atomic.Int64 // requests that came as far as the lease on the general path
+	wait         atomic.Int64 // for the leader, on the general path
 	late         atomic.Int64 // by which the cluster's time is ahead
 	address      string
 	secure       *tls.Config // nil: no TLS
@@ -48,6 +49,9 @@ func newShortStack(t testing.TB, secure bool, options ...option) *shortStack {
 		}
 
 		node.read = func(context.Context, lease.Consistency) (lease.Reading, error) {
+			if wait := s.wait.Load(); wait > 0 {
+				<-time.After(time.Duration(wait))
+			}
 			if s.general.Add(1); s.noLease.Load() {
 				return lease.Reading{}, iam.Unavailable(time.Second, "No lease.")
 			}

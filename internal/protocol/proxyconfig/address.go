@@ -47,6 +47,16 @@ func isIP(text string) bool {
 
 func (a address) usualPort() string { return map[string]string{"http": "80", "https": "443"}[a.Scheme] }
 
+// isSameServer also knows the spellings of this machine. It can't know other aliases of a host.
+func (a address) isSameServer(b address) bool {
+	return a.Port == b.Port && (a.Name == b.Name || (a.isLoopback() && b.isLoopback()))
+}
+
+func (a address) isLoopback() bool {
+	ip, _ := netip.ParseAddr(a.Name)
+	return a.Name == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+}
+
 // TLS tells whether the scheme is https.
 func (a address) TLS() bool { return a.Scheme == "https" }
 

@@ -90,7 +90,7 @@ func (p *plan) checkSharedServers() error {
 		for _, inner := range h.Sites {
 			for _, outer := range h.Sites {
 				isNested := strings.HasPrefix(inner.Path, outer.Path+"/") && inner.ClientID != outer.ClientID
-				if isNested && inner.Upstream == outer.Upstream && (inner.API || outer.API) {
+				if isNested && inner.Upstream.isSameServer(outer.Upstream) && (inner.API || outer.API) {
 					return iam.Invalid("upstream", "is the same for the clients %q and %q, so callers of %q could "+
 						"bypass the rules of %s by spelling that path differently. "+
 						"Give each client its own server, or protect the whole server with one client",

@@ -122,6 +122,7 @@ func TestAddressesOfAPIs(t *testing.T) {
 		{[]iam.Client{trades, web}, "trades=app.example/api", "app.example=w:1 trades=t:1", "reverse_proxy http://t:1"},
 		{[]iam.Client{trades, quotes}, "", "a.example/t=t:1 a.example/q=q:1", "ID=HOST/PATH"},
 		{[]iam.Client{trades, web}, "trades=app.example/api", "w:1", "its own server"},
+		{[]iam.Client{trades, web}, "trades=app.example/api", "localhost:1 trades=127.0.0.1:1", "its own server"},
 		{[]iam.Client{trades, quotes}, "quotes=trades.example/q", "t:1", "its own server"},
 		{[]iam.Client{trades, quotes}, "trades=a.example/t quotes=a.example/tq", "t:1", "path /tq /tq/*"},
 		{[]iam.Client{trades}, "trades=a.example trades=a.example/v1", "t:1", "path /v1 /v1/*"},
