@@ -30,11 +30,6 @@ func (r *Reader) HasBrowsers(user iam.ID, least int) bool {
 	return r.leads("browsers_by_user", user[:], least)
 }
 
-// EndedBrowsers returns up to most browser sessions that expired before that time.
-func (r *Reader) EndedBrowsers(before iam.Time, most int) []iam.Browser {
-	return rowsDueBefore(r, &browsers, "browsers_by_end", nil, before, most)
-}
-
 // SpentCode returns the record of an authorization code that was already exchanged.
 func (r *Reader) SpentCode(digest []byte) (iam.SpentCode, bool) { return codes.get(r, digest) }
 

@@ -321,12 +321,6 @@ func (s *Store) Damage() error {
 // Full tells whether the applied changes can't be flushed because the disk is full.
 func (s *Store) Full() bool { return IsFull(s.state.Load().trouble) }
 
-// Importing tells whether rows are being written in bulk, or their indexes are still being written.
-func (s *Store) Importing() bool {
-	now := s.state.Load()
-	return now.active.bulk || now.backlog != nil
-}
-
 // Blocked tells whether the disk is full and the unflushed changes have reached their limit. Update then fails until
 // the disk has room.
 func (s *Store) Blocked() bool {

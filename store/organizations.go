@@ -100,7 +100,8 @@ func (r *Reader) ClientsOfOrganization(organization iam.ID, most int) []iam.ID {
 	return r.idsUnder("clients_by_organization", organization, iam.ID{}, most)
 }
 
-// UserByDirectoryNameIn is UserByDirectoryName among the accounts of an organization.
+// UserByDirectoryNameIn finds a user of an organization, or of none, by the name in the directory that provisions
+// them. It ignores letter case.
 func (r *Reader) UserByDirectoryNameIn(organization iam.ID, name string) (u iam.User, found bool) {
 	for _, key := range directoryNameKeys(organization, name) {
 		u, found = users.by(r, "users_by_directory_name", key)

@@ -62,12 +62,6 @@ func (r *Reader) UserByEmail(email string) (iam.User, bool) {
 	return users.by(r, "users_by_email", []byte(iam.Fold(email)))
 }
 
-// UserByDirectoryName finds a user by the name in the directory that provisions it, without regard to letter case.
-// It finds only accounts of no organization.
-func (r *Reader) UserByDirectoryName(name string) (iam.User, bool) {
-	return r.UserByDirectoryNameIn(iam.ID{}, name)
-}
-
 // UsersByExternalID returns up to most users with that key. Several imports may have brought the same.
 func (r *Reader) UsersByExternalID(key string, most int) []iam.User {
 	if key == "" {
@@ -347,19 +341,6 @@ func (r *Reader) EachHot(fn func(row any)) {
 			r.fail(err)
 		}
 	}
-}
-
-// HasExpired tells whether a row's time ended before that instant, or there is something to sweep.
-func (r *Reader) HasExpired(before iam.Time) bool {
-	if _, sweeping := r.Sweep(); sweeping {
-		return true
-	}
-	for _, t := range tables {
-		if r.expired(t, timeKey(before)) {
-			return true
-		}
-	}
-	return false
 }
 
 func start(after iam.ID) []byte {

@@ -196,16 +196,6 @@ func (tx *Tx) expire(t anyTable, before []byte, most int) int {
 	return len(due)
 }
 
-// expired tells whether the first entry of the table's expiry index lies before the given time.
-func (r *Reader) expired(t anyTable, before []byte) bool {
-	index := expiry(t)
-	if index == "" {
-		return false
-	}
-	first, _ := r.bucket(index).cursor().First()
-	return first != nil && bytes.Compare(first[:8], before) < 0
-}
-
 // each calls fn with every row of the table, as the struct itself.
 func (r *Reader) each(t anyTable, fn func(row any)) error {
 	return r.bucket(t.name()).each(func(_, data []byte) error {

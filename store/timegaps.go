@@ -149,7 +149,7 @@ func (r *Reader) HasAged(a Aging) bool {
 	return sweeping || slices.ContainsFunc(tables, func(t anyTable) bool { return len(r.agedKeys(expiry(t), a, 1)) > 0 })
 }
 
-// AgedBrowsers is EndedBrowsers without the browser sessions that have expired during an unconfirmed gap.
+// AgedBrowsers returns expired browser sessions, except those that have expired during an unconfirmed gap.
 func (r *Reader) AgedBrowsers(a Aging, most int) (all []iam.Browser) {
 	for _, key := range r.agedKeys("browsers_by_end", a, most) {
 		if b, ok := browsers.get(r, key); ok {

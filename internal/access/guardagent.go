@@ -55,12 +55,6 @@ func init() {
 	}
 }
 
-// OpenToOrganizations tells whether an organization's administrators may take this action on some targets.
-func (a Action) OpenToOrganizations() bool {
-	rule, open := agentActions[a]
-	return open && rule.only != iam.AgentDirectory
-}
-
 // Agent returns as which agent the actor can act, or the zero Agent.
 func (a *Actor) Agent() iam.Agent { return a.agent }
 
