@@ -32,7 +32,7 @@ func Describe(l api.AccessLoss, ofOnePerson bool) []string {
 	s.aboutEach(l.Sites, "be removed from the site")
 	s.aboutEach(l.SiteRights, "lose a role, a scope or a group at the site")
 	for _, lost := range l.SiteLosses {
-		s.all = append(s.all, DescribeSiteLoss(lost)+".")
+		s.addIf(true, "%s (%s).", lost.Text, among(lost.Sites, lost.Count))
 	}
 
 	s.aboutPeople(l.SecondFactor, "have to set up a second factor")
@@ -68,9 +68,6 @@ func EndedCredentials(l api.AccessLoss) string {
 	}
 	return strings.Join(parts, ", ")
 }
-
-// DescribeSiteLoss words a loss other than people, with the sites that it concerns.
-func DescribeSiteLoss(l api.SiteLoss) string { return l.Text + " (" + among(l.Sites, l.Count) + ")" }
 
 // Afterward says how the change alters whether a user can sign in. It returns "" if it doesn't.
 func (c *Comparison) Afterward(user iam.ID) string {

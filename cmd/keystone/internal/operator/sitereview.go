@@ -20,7 +20,6 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/iam"
 	losses "github.com/keystone-auth/keystone/internal/manage/loss"
-	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
 // Before a change takes access away at a site, or device passwords from several people, the command shows that loss.
@@ -154,9 +153,6 @@ func previewApply(ctx context.Context, c *client.Client, body []byte, evenWithou
 	return *planned.Loss, nil
 }
 
-// maxShownSites limits how many of the sites that lose people are listed.
-const maxShownSites = 20
-
 // PrintSiteLoss says what sites would lose, and returns whether that is anything.
 func PrintSiteLoss(w io.Writer, loss api.AccessLoss) bool {
 	if len(loss.Sites)+len(loss.SiteRights)+len(loss.SiteLosses) == 0 {
@@ -164,29 +160,10 @@ func PrintSiteLoss(w io.Writer, loss api.AccessLoss) bool {
 	}
 
 	fmt.Fprintln(w, "This change removes access at remote sites, which get their users and applications from this cluster:")
-	printPeopleAtSites(w, loss.Sites, "1 person loses", "people lose", "all access to")
-	printPeopleAtSites(w, loss.SiteRights, "1 person loses", "people lose", "a role, a scope or a group at")
-	for _, lost := range loss.SiteLosses {
-		fmt.Fprintln(w, "    "+losses.DescribeSiteLoss(lost))
-	}
-
-	if loss.Partial {
-		fmt.Fprintln(w, "    Keystone could not check all people, because there are too many. More people may lose access.")
+	atSites := api.AccessLoss{Sites: loss.Sites, SiteRights: loss.SiteRights, SiteLosses: loss.SiteLosses}
+	atSites.Partial = loss.Partial
+	for _, sentence := range losses.Describe(atSites, false) {
+		fmt.Fprintln(w, "    "+sentence)
 	}
 	return true
-}
-
-func printPeopleAtSites(w io.Writer, counts map[string]int, one, many, what string) {
-	names := slices.Sorted(maps.Keys(counts))
-	for _, name := range names[:min(len(names), maxShownSites)] {
-		people := fmt.Sprint(counts[name], " ", many)
-		if counts[name] == 1 {
-			people = one
-		}
-		fmt.Fprintf(w, "    %s %s the site %s\n", people, what, name)
-	}
-
-	if more := len(names) - maxShownSites; more > 0 {
-		fmt.Fprintf(w, "    Some %s %s %s\n", many, what, plural.Count(more, "other site", "other sites"))
-	}
 }
