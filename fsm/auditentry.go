@@ -100,21 +100,21 @@ func nameOfDeleted(tx *store.Tx, m Meta, e Event) string {
 func watchFields(tx *store.Tx, e Event) func() string {
 	switch e.Type {
 	case "client.updated":
-		return watchRow(func() (iam.Client, bool) { return tx.ClientByClientID(e.Target) }, differingFields(iam.ClientFields))
+		return watchRow(func() (iam.Client, bool) { return tx.ClientByClientID(e.Target) }, iam.ClientFields)
 	case "user.updated":
-		return watchRow(rowWithID(tx.User, e.Target), differingUserFields)
+		return watchRow(rowWithID(tx.User, e.Target), iam.UserFields)
 	case "group.saved":
-		return watchRow(rowWithID(tx.Group, e.Target), differingFields(iam.GroupFields))
+		return watchRow(rowWithID(tx.Group, e.Target), iam.GroupFields)
 	case "organization.updated":
-		return watchRow(rowWithID(tx.Organization, e.Target), differingFields(iam.OrganizationFields))
+		return watchRow(rowWithID(tx.Organization, e.Target), iam.OrganizationFields)
 	case "role.saved":
-		return watchRow(rowWithID(tx.Role, e.Target), differingFields(iam.RoleFields))
+		return watchRow(rowWithID(tx.Role, e.Target), iam.RoleFields)
 	case "scope.saved":
-		return watchRow(rowWithID(tx.Scope, e.Target), differingFields(iam.ScopeFields))
+		return watchRow(rowWithID(tx.Scope, e.Target), iam.ScopeFields)
 	case "provider.saved":
-		return watchRow(rowWithID(tx.Provider, e.Target), differingFields(iam.ProviderFields))
+		return watchRow(rowWithID(tx.Provider, e.Target), iam.ProviderFields)
 	case "stream.saved":
-		return watchRow(rowWithID(tx.Stream, e.Target), differingFields(iam.WebhookFields))
+		return watchRow(rowWithID(tx.Stream, e.Target), iam.WebhookFields)
 	}
 	return nil
 }
@@ -124,36 +124,32 @@ func rowWithID[R any](find func(iam.ID) (R, bool), target string) func() (R, boo
 	return func() (R, bool) { return find(id) }
 }
 
-func watchRow[R any](read func() (R, bool), differences func(old, next *R) []string) func() string {
+func watchRow[R any](read func() (R, bool), fields iam.Fields[R]) func() string {
 	old, exists := read()
 	if !exists {
 		return nil
 	}
 	return func() string {
 		next, _ := read()
-		return cut(strings.Join(differences(&old, &next), " "), 255)
+		return cut(strings.Join(differingFields(fields, &old, &next), " "), 255)
 	}
 }
 
-// differingFields returns a function that lists the changed fields by their API names. If the table has a phrase
-// instead of a name, it uses the Go name, because a phrase may be reworded.
-func differingFields[R any](fields iam.Fields[R]) func(old, next *R) []string {
-	return func(old, next *R) (names []string) {
-		for i, f := range fields {
-			switch {
-			case len(fields[i:i+1].Differences(old, next)) == 0:
-			case strings.Contains(f.Name, " "):
-				names = append(names, strings.ToLower(f.Go))
-			default:
-				names = append(names, f.Name)
-			}
+// differingFields lists the changed fields by their API names. If the table has a phrase instead of a name, it uses
+// the Go name, because a phrase may be reworded.
+func differingFields[R any](fields iam.Fields[R], old, next *R) (names []string) {
+	for _, d := range fields.Compare(old, next) {
+		if strings.Contains(d.Name, " ") {
+			names = append(names, strings.ToLower(d.Go))
+		} else if d.Name != "" {
+			names = append(names, d.Name)
 		}
-		return slices.Compact(names)
 	}
+	return slices.Compact(names)
 }
 
 func differingUserFields(old, next *iam.User) []string {
-	return iam.UserFields.Compare(old, next).Names()
+	return differingFields(iam.UserFields, old, next)
 }
 
 // boundedNotes cuts the texts, so that a full batch of refusals fits into one command.

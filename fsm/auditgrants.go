@@ -106,9 +106,20 @@ func grantedToUser(tx *store.Tx, m Meta, was, is iam.User, reason string) {
 	granted(tx, m, "user.roles_changed", id, roles)
 	grantedGroups(tx, m, was, is)
 	grantedEnds(tx, m, was, is)
-	granted(tx, m, "user.superuser_changed", id, marked("superuser", was.Superuser, is.Superuser))
-	granted(tx, m, "user.outsider_changed", id, marked("outsider", was.Outsider, is.Outsider))
+	grantedMarks(tx, m, id, &was, &is)
 	grantedOrganization(tx, m, was, is)
+}
+
+// grantedMarks writes the entries that iam.UserFields names.
+func grantedMarks(tx *store.Tx, m Meta, id string, was, is *iam.User) {
+	pair := borrowPair(was, is)
+	defer userPairs.Put(pair)
+
+	for i := range iam.UserFields {
+		if f := &iam.UserFields[i]; f.Audit != "" {
+			granted(tx, m, f.Audit, id, marked(f.Word(), f.IsOn(&pair.old), f.IsOn(&pair.next)))
+		}
+	}
 }
 
 // grantedExpiry records that the end of an account was set, moved or removed.

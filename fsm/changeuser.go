@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"sync"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -15,13 +16,10 @@ type consequences uint8
 const (
 	dating           consequences = 1 << iota // UpdatedAt becomes the present time
 	holdTakeover                              // an import can no longer lift the changed hold
-	signOut                                   // sessions and tokens end, see demoted
-	mailboxEnd                                // the former mailbox no longer opens the account
+	loginsEnd                                 // see endLostLogins
 	applicationsEnd                           // sessions and keys end at the applications that the user has lost
 	auditing                                  // the audit log says what was given and taken
 	organizationExit                          // the former organization no longer has a way into the account
-
-	lostAccess = holdTakeover | signOut | mailboxEnd
 )
 
 // cause says who changes a user. Every change has all consequences, except those that its cause spares.
@@ -31,34 +29,22 @@ type cause struct {
 	sparedBefore consequences
 
 	reason     string // for the audit entry about disabling or enabling
-	inferred   bool   // see Meta.inferred
 	signsOutAs *Meta  // signs the user out whatever the difference is
 }
 
 var (
-	// byUpdate is a change of any fields by an administrator, SCIM or a provider.
-	byUpdate = cause{sparedBefore: dating}
 	// byCommand is a change of the few fields that a command is about.
 	byCommand = cause{sparedBefore: ^dating}
-	// byRule takes roles or groups away.
-	byRule = cause{sparedBefore: lostAccess}
-	// byInactivity disables an unused account.
-	byInactivity = cause{reason: "inactivity", sparedBefore: holdTakeover | applicationsEnd}
-	// byCenter disables a local account of a site.
-	byCenter = cause{reason: "by_center"}
-	// byDisplacement takes a name from an account, because a fed user has it.
-	byDisplacement = cause{sparedBefore: auditing | applicationsEnd}
-
-	// byThoroughCommand has an audit entry of its own, and ends credentials even if the row does not change.
-	byThoroughCommand = cause{spares: lostAccess | auditing, sparedBefore: ^dating}
-	// byRestore must be able to give the address back with its credentials. The restore has ended all sessions.
-	byRestore = cause{spares: mailboxEnd, sparedBefore: ^dating}
+	// byThoroughCommand has an audit entry of its own, and chooses itself which logins end.
+	byThoroughCommand = cause{spares: loginsEnd | auditing, sparedBefore: ^dating}
+	// byRestore must be able to give an address back with its credentials. The restore has ended all sessions.
+	byRestore = cause{spares: loginsEnd, sparedBefore: ^dating}
 	// byImport keeps the source's date and hold. It writes the audit entries and ends a former organization's ways
 	// in after the user's links and factors, on which both depend.
 	byImport = cause{spares: dating | holdTakeover | auditing | organizationExit, sparedBefore: ^consequences(0)}
-	// byFeed calls endLostAccess itself, because the new row depends on the factors that are left. The center has
+	// byFeed calls endLostLogins itself, because the new row depends on the factors that are left. The center has
 	// shut a former organization out.
-	byFeed = cause{spares: lostAccess | organizationExit, sparedBefore: ^dating}
+	byFeed = cause{spares: loginsEnd | organizationExit, sparedBefore: ^dating}
 )
 
 func (c cause) has(m Meta, what consequences) bool {
@@ -75,12 +61,14 @@ func changeUser(tx *store.Tx, m Meta, old, next iam.User, c cause) iam.User {
 	}
 
 	exists := !old.ID.IsZero()
-	if exists {
-		endLostAccess(tx, m, old, next, c)
+	if exists && next.Hold != old.Hold && c.has(m, holdTakeover) {
+		takeOverHold(tx, iam.ImportUser, next.ID)
+	}
+	if exists && c.has(m, loginsEnd) {
+		endLostLogins(tx, m, old, next, c.signsOutAs)
 	}
 
 	tx.PutUser(next)
-	m.inferred = m.inferred || c.inferred
 
 	if exists && c.has(m, applicationsEnd) {
 		withdrawApplications(tx, m, old, next)
@@ -96,28 +84,24 @@ func changeUser(tx *store.Tx, m Meta, old, next iam.User, c cause) iam.User {
 }
 
 // putChangedUser is changeUser for a command that has not kept the stored row.
-func putChangedUser(tx *store.Tx, m Meta, next iam.User, c cause) {
+func putChangedUser(tx *store.Tx, m Meta, next iam.User) {
 	old, _ := tx.User(next.ID)
-	changeUser(tx, m, old, next, c)
+	changeUser(tx, m, old, next, byCommand)
 }
 
 // touchUser writes what has no consequences, such as a sign-in's counters or a provider's confirmation. It leaves the
 // version alone, so an administrator's edit does not fail because the person has signed in meanwhile.
 func touchUser(tx *store.Tx, u iam.User) { tx.PutUser(u) }
 
-// endLostAccess ends the sessions, tokens and links that a change takes away.
-func endLostAccess(tx *store.Tx, m Meta, old, next iam.User, c cause) {
-	if next.Hold != old.Hold && c.has(m, holdTakeover) {
-		takeOverHold(tx, iam.ImportUser, next.ID)
-	}
-
-	if c.has(m, signOut) && (c.signsOutAs != nil || demoted(m, old, next)) {
-		endSessionsOf(tx, *cmp.Or(c.signsOutAs, &m), next.ID)
+// endLostLogins ends the sessions, tokens and links that a change takes away. signsOutAs is as in cause.
+func endLostLogins(tx *store.Tx, m Meta, old, next iam.User, signsOutAs *Meta) {
+	if signsOutAs != nil || demoted(m, old, next) {
+		endSessionsOf(tx, *cmp.Or(signsOutAs, &m), next.ID)
 		revokeIssued(tx, m, iam.RevokedUser, next.ID.String())
 		dropRequestedEmail(tx, m, next.ID)
 	}
 
-	if c.has(m, mailboxEnd) && changesMailbox(old, next) {
+	if changesMailbox(old, next) {
 		withdrawMailbox(tx, m, next.ID, iam.ID{})
 	}
 }
@@ -144,8 +128,26 @@ func demoted(m Meta, old, u iam.User) bool {
 	if m.Version.Predates(iam.SessionsOutlastRights) {
 		return holdsLess(old, u)
 	}
-	return crossesExpiry(m, old, u) || iam.UserFields.Loses(&old, &u, iam.SignsOut)
+	return crossesExpiry(m, old, u) || loses(&old, &u, iam.SignsOut)
 }
 
 // holdsLess reports whether the user has lost access. The other nodes must learn of such a change before it is confirmed.
-func holdsLess(old, u iam.User) bool { return iam.UserFields.Loses(&old, &u, iam.CutsAccess) }
+func holdsLess(old, u iam.User) bool { return loses(&old, &u, iam.CutsAccess) }
+
+func loses(old, next *iam.User, least iam.Loss) bool {
+	pair := borrowPair(old, next)
+	defer userPairs.Put(pair)
+
+	return iam.UserFields.Loses(&pair.old, &pair.next, least)
+}
+
+// userPair has copies for the functions of iam.UserFields, which would move the caller's own rows to the heap.
+type userPair struct{ old, next iam.User }
+
+var userPairs = sync.Pool{New: func() any { return new(userPair) }}
+
+func borrowPair(old, next *iam.User) *userPair {
+	pair, _ := userPairs.Get().(*userPair)
+	pair.old, pair.next = *old, *next
+	return pair
+}

@@ -33,29 +33,32 @@ func followImportBeforeWrite(tx *store.Tx, m Meta, old, u iam.User, c cause) {
 		return
 	}
 
-	endLostAccess(tx, m, old, u, cause{spares: ^signOut, signsOutAs: c.signsOutAs})
+	sameMailbox := u
+	sameMailbox.Email = old.Email
+	endLostLogins(tx, m, old, sameMailbox, c.signsOutAs)
+
 	withdrawApplications(tx, m, old, u)
-	endLostAccess(tx, m, old, u, cause{spares: ^mailboxEnd})
+	if changesMailbox(old, u) {
+		withdrawMailbox(tx, m, u.ID, iam.ID{})
+	}
 }
 
 // followRoleDeletionBeforeWrite withdraws no application.
 func followRoleDeletionBeforeWrite(tx *store.Tx, m Meta, old, u iam.User) {
 	if !m.Version.Has(iam.OneWayToChange) {
-		endLostAccess(tx, m, old, u, cause{spares: ^signOut})
+		endLostLogins(tx, m, old, u, nil)
 		keepPastAccess(tx, m, accessOfUser(old))
 	}
 }
 
 // followFeedAfterKeys comes after the fed passkeys and SSH keys. It calls between before the audit entries.
-func followFeedAfterKeys(tx *store.Tx, m Meta, old, u iam.User, c cause, between func()) {
+func followFeedAfterKeys(tx *store.Tx, m Meta, old, u iam.User, between func()) {
 	if m.Version.Has(iam.OneWayToChange) {
 		between()
 		return
 	}
 
-	inferring := m
-	inferring.inferred = c.inferred
-	withdrawApplications(tx, inferring, old, u)
+	withdrawApplications(tx, m, old, u)
 	between()
 	grantedToUser(tx, m, old, u, "")
 }

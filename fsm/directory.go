@@ -119,7 +119,7 @@ func (c *FollowDirectory) apply(tx *store.Tx, m Meta) (any, error) {
 
 		u.LeftDirectory = c.Left
 		u.OwningDirectory = owner.Directory
-		putChangedUser(tx, m, u, byCommand)
+		putChangedUser(tx, m, u)
 	}
 
 	if newPassword {

@@ -157,7 +157,7 @@ func doubtAddress(tx *store.Tx, m Meta, u iam.User) {
 	u.Holder = iam.HolderRecovered
 	u.Verified = false
 	u.MustConfirm = false // the owner must be able to sign in, to correct the address
-	putChangedUser(tx, m, u, byCommand)
+	putChangedUser(tx, m, u)
 	dropTickets(tx, u.ID)
 }
 

@@ -186,7 +186,7 @@ func (c *ConfirmEmail) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	u.Verified, u.MustConfirm = true, false
-	putChangedUser(tx, m, u, byCommand)
+	putChangedUser(tx, m, u)
 	tx.DeleteTicket(iam.VerifyEmail, u.ID)
 	return removed, nil
 }

@@ -260,7 +260,7 @@ func (c *ResetFactors) apply(tx *store.Tx, m Meta) (any, error) {
 func setAwaitsFactor(tx *store.Tx, m Meta, user iam.ID, awaits bool) {
 	if u, _ := tx.User(user); u.AwaitsFactor != awaits {
 		u.AwaitsFactor = awaits
-		putChangedUser(tx, m, u, byCommand)
+		putChangedUser(tx, m, u)
 	}
 }
 

@@ -52,7 +52,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	sinceLastSeen := f.sinceLastFeedOf(u.ID)
 	why := byFeed
 	if exists {
-		why.inferred = row.Losses.OnlyInferredSince(was.Losses) || f.noActSince(was.Losses.Decided, row.Losses.Decided)
+		m.inferred = row.Losses.OnlyInferredSince(was.Losses) || f.noActSince(was.Losses.Decided, row.Losses.Decided)
 		hadFactor := HasSecondFactor(&tx.Reader, u.ID)
 		f.withdrawFromUser(old, u, was, *memo)
 		u.AwaitsFactor = u.AwaitsFactor || (hadFactor && f.lacksFactorForSite(u))
@@ -68,7 +68,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	f.putSSHKeys(row.SSHKeys, was, *memo)
 
 	if exists {
-		followFeedAfterKeys(tx, m, old, u, why, func() {
+		followFeedAfterKeys(tx, m, old, u, func() {
 			if row.Losses.Decided != was.Losses.Decided { // it may concern a dormant client, whose keys count as ended
 				removeEndedAPIKeys(tx, m, u.ID)
 			}
@@ -103,23 +103,10 @@ func (f feeding) lacksFactorForSite(u iam.User) bool {
 
 // userOf returns the account that a row describes. A site password stays until the password changes at the center.
 func (f feeding) userOf(id iam.ID, row iam.FedUser, old iam.User, newPassword bool) iam.User {
-	u := iam.User{
-		ID:        id,
-		Username:  row.Username,
-		Email:     row.Email,
-		Profile:   row.Profile,
-		Active:    row.Active || row.Suspended,
-		Verified:  row.Verified,
-		Roles:     f.fedRoles(row.Roles),
-		Groups:    f.fedGroups(row.Groups),
-		ExpiresAt: row.ExpiresAt,
-		CreatedAt: row.CreatedAt,
-		Holder:    iam.HolderVouched,
-		Fed:       true,
-		FedFactor: row.NeedsFactor,
-		Outsider:  row.Outsider,
-	}.WithLocalPart(old)
-	u.Organization = row.Organization
+	u := row.User().WithLocalPart(old)
+	u.ID, u.Active, u.Holder = id, row.Active || row.Suspended, iam.HolderVouched
+	u.Roles, u.Groups = f.fedRoles(row.Roles), f.fedGroups(row.Groups)
+	u.Fed, u.FedFactor = true, row.NeedsFactor
 
 	u = f.withSiteMemberships(f.withTimedMemberships(u, row.Timed), old, row)
 	settleUser(f.tx, f.m, old, &u)
@@ -153,7 +140,8 @@ func (f feeding) withTimedMemberships(u iam.User, timed []iam.FedMembership) iam
 func (f feeding) freeNames(u iam.User) {
 	tx := f.tx
 	move := func(other iam.User, was, is string) {
-		putChangedUser(tx, f.signOutMeta(), other, byDisplacement)
+		old, _ := tx.User(other.ID)
+		changeUser(tx, f.signOutMeta(), old, other, cause{sparedBefore: auditing})
 		f.displace(iam.FedKindUser, other.ID, other.Fed, was, is)
 	}
 	if other, taken := tx.UserByUsername(u.Username); taken && other.ID != u.ID {
@@ -187,23 +175,24 @@ func (f feeding) withdrawFromUser(old, u iam.User, was, is iam.FedRow) {
 	}
 
 	f.endSiteCredentials(u, was, is)
-	if reset || demoted(m, old, u) {
+	isShutOut := reset || demoted(m, old, u)
+	if isShutOut {
 		tx.DeleteTicket(iam.FactorCode, u.ID)
 	}
 	if was.PasswordChangedAt != is.PasswordChangedAt {
 		f.audit("password.set", u.ID.String())
 	}
 
-	why := cause{spares: holdTakeover}
-	if reset || demoted(m, old, u) || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt {
+	var signsOutAs *Meta
+	if isShutOut || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt {
 		if len(tx.SessionsOf(u.ID, 1)) > 0 {
 			f.audit("user.revoked", u.ID.String())
 		}
 
-		why.signsOutAs = new(f.signingOut(was, is))
-		why.signsOutAs.suspendsKeys = why.signsOutAs.suspendsKeys && !reset && !demoted(m, old, u)
+		signsOutAs = new(f.signingOut(was, is))
+		signsOutAs.suspendsKeys = signsOutAs.suspendsKeys && !isShutOut
 	}
-	endLostAccess(tx, m, old, u, why)
+	endLostLogins(tx, m, old, u, signsOutAs)
 
 	for _, id := range iam.Without(was.Passkeys, is.Passkeys) {
 		if passkey, exists := tx.Factor(u.ID, id); exists {

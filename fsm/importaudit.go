@@ -112,14 +112,14 @@ func (b *importing) auditRole(old, r iam.Role) {
 	grantedToRole(b.tx, b.m, old, r)
 
 	if !old.ID.IsZero() {
-		granted(b.tx, b.m, "role.saved", r.ID.String(), differingFields(iam.RoleFields)(&old, &r))
+		granted(b.tx, b.m, "role.saved", r.ID.String(), differingFields(iam.RoleFields, &old, &r))
 	}
 }
 
 // auditGroup adds to the entries of replaceGroup. old is zero for a new group.
 func (b *importing) auditGroup(old, g iam.Group) {
 	if !old.ID.IsZero() {
-		granted(b.tx, b.m, "group.saved", g.ID.String(), differingFields(iam.GroupFields)(&old, &g))
+		granted(b.tx, b.m, "group.saved", g.ID.String(), differingFields(iam.GroupFields, &old, &g))
 	}
 }
 
@@ -131,7 +131,7 @@ func (b *importing) auditClient(old, c iam.Client) {
 	}
 
 	grantedToClient(b.tx, b.m, old, c)
-	granted(b.tx, b.m, "client.updated", c.ClientID, differingFields(iam.ClientFields)(&old, &c))
+	granted(b.tx, b.m, "client.updated", c.ClientID, differingFields(iam.ClientFields, &old, &c))
 
 	if secret := currentSecret(c); secret != nil && !bytes.Equal(secret, currentSecret(old)) {
 		b.audit("client.secret_rotated", c.ID.String())

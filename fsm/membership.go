@@ -95,7 +95,7 @@ func endMemberships(tx *store.Tx, m Meta, old iam.User, until iam.Time) iam.User
 		return old
 	}
 	granted(tx, m, "user.membership_expired", u.ID.String(), lostMemberships(tx, old, u))
-	return changeUser(tx, m, old, u, byRule)
+	return changeUser(tx, m, old, u, cause{})
 }
 
 func lostMemberships(tx *store.Tx, old, u iam.User) []string {
@@ -113,7 +113,7 @@ func dropMembershipsFrom(tx *store.Tx, m Meta, user, provider iam.ID) {
 		return
 	}
 	if u := access.WithoutMembershipsFrom(&tx.Reader, old, provider); len(u.Roles)+len(u.Groups) < len(old.Roles)+len(old.Groups) {
-		changeUser(tx, m, old, u, byRule)
+		changeUser(tx, m, old, u, cause{})
 	}
 }
 

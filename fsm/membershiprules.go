@@ -112,7 +112,7 @@ func takeMembershipsWithoutRule(tx *store.Tx, m Meta, p iam.Provider, user iam.I
 	}
 
 	if u = u.WithoutMemberships(isLost); len(lost) > 0 || len(u.Memberships) != len(old.Memberships) {
-		changeUser(tx, m, old, u, byRule)
+		changeUser(tx, m, old, u, cause{})
 	}
 }
 

@@ -23,7 +23,7 @@ func shutOutFormerOrganization(tx *store.Tx, m Meta, old iam.User) {
 
 	u, _ := tx.User(old.ID)
 	u.PasswordHash, u.PasswordChangedAt, u.MustChangePassword = iam.UnusableHash, m.At, false
-	putChangedUser(tx, m, u, byCommand)
+	putChangedUser(tx, m, u)
 
 	doubtAddressAfterMove(tx, m, old, u)
 }
@@ -66,7 +66,7 @@ func withdrawInheritedProofs(tx *store.Tx, m Meta, cmd Command, before *store.Re
 		}
 
 		u.Verified, u.Holder = false, iam.HolderEntered
-		putChangedUser(tx, m, u, byCommand)
+		putChangedUser(tx, m, u)
 	}
 }
 

@@ -128,7 +128,7 @@ func suspendOwned(tx *store.Tx, m Meta, user, provider iam.ID) (isOwned bool) {
 	}
 
 	suspend(tx, m.because(iam.CauseUserSuspended), &u, iam.DoubtOfProvider)
-	putChangedUser(tx, m, u, byCommand)
+	putChangedUser(tx, m, u)
 	return true
 }
 

@@ -43,7 +43,7 @@ func (p NewPassword) set(tx *store.Tx, m Meta, u iam.User) {
 	u = u.WithHash(p.Hash, p.Remember)
 	u.PasswordChangedAt = m.At
 	u.MustChangePassword, u.SitePassword = p.Temporary, u.Fed
-	putChangedUser(tx, m, u, byCommand)
+	putChangedUser(tx, m, u)
 	tx.DeleteTicket(iam.ResetPassword, u.ID)
 	tx.DeleteTicket(iam.ChangeEmail, u.ID)
 
@@ -177,6 +177,6 @@ func awaitsNewDirectoryPassword(tx *store.Tx, m Meta, user iam.ID) bool {
 func setPasswordLost(tx *store.Tx, m Meta, user iam.ID, lost bool) {
 	if u, _ := tx.User(user); u.PasswordLost != lost {
 		u.PasswordLost = lost
-		putChangedUser(tx, m, u, byCommand)
+		putChangedUser(tx, m, u)
 	}
 }

@@ -239,7 +239,7 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 // keep an entry while its modifyTimestamp is the same.
 func recordPosixChange(tx *store.Tx, m Meta, owner posixOwner, old, p iam.PosixIdentity) {
 	if u, isUser := tx.User(owner.id); isUser && u.Version != m.Index {
-		putChangedUser(tx, m, u, byCommand)
+		putChangedUser(tx, m, u)
 	}
 
 	var changes []string

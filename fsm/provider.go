@@ -175,7 +175,7 @@ func (c *LinkIdentity) apply(tx *store.Tx, m Meta) (any, error) {
 	if p, _ := tx.Provider(link.Provider); c.Link.Automatic && access.MayTakeAccount(&tx.Reader, p, u) {
 		reloadMemberships(tx, &u)
 		passToProvider(tx, m, &u, p)
-		putChangedUser(tx, m, u, byCommand)
+		putChangedUser(tx, m, u)
 	}
 	return nil, nil
 }

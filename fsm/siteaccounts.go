@@ -98,7 +98,7 @@ func disableLocalAccounts(tx *store.Tx, m Meta, ids []iam.ID) (done bool) {
 			return false
 		}
 
-		changeUser(tx, m, old, u, byCenter)
+		changeUser(tx, m, old, u, cause{reason: "by_center"})
 	}
 	return true
 }

@@ -58,7 +58,7 @@ func (c *BlockUser) apply(tx *store.Tx, m Meta) (any, error) {
 		tx.DeleteBlockedNames(c.User)
 		if u.Blocked {
 			u.Blocked = false
-			putChangedUser(tx, m, u, byCommand)
+			putChangedUser(tx, m, u)
 		}
 		return 0, nil
 	}
@@ -74,7 +74,7 @@ func blockUser(tx *store.Tx, m Meta, u iam.User, b iam.Block) int {
 	b.User, b.At = u.ID, m.At
 	tx.PutBlock(b)
 	u.Blocked = true
-	putChangedUser(tx, m, u, byThoroughCommand)
+	putChangedUser(tx, m, u)
 	dropTickets(tx, u.ID)
 	endCredentials(tx, m, u.ID, access.Blocked)
 	revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
@@ -355,7 +355,7 @@ func (f feeding) liftReview(u iam.User) {
 	if b, _ := f.tx.Block(u.ID); b.Review {
 		f.tx.DeleteBlock(u.ID)
 		u.Blocked = false
-		putChangedUser(f.tx, f.m, u, byCommand)
+		putChangedUser(f.tx, f.m, u)
 		granted(f.tx, f.m, "user.unblocked", u.ID.String(), []string{"review_ended"})
 	}
 }

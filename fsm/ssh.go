@@ -242,7 +242,7 @@ func noteSSHKeyChange(tx *store.Tx, m Meta, event string, user iam.ID, fingerpri
 		return
 	}
 	if u, exists := tx.User(user); exists && u.Version != m.Index {
-		putChangedUser(tx, m, u, byCommand)
+		putChangedUser(tx, m, u)
 	}
 	granted(tx, m, event, user.String(), fingerprints)
 }

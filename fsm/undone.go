@@ -77,17 +77,21 @@ func keepAccessAway(tx *store.Tx, m Meta, change *iam.UndoneChange) bool {
 	u, exists := tx.User(change.Subject)
 	if exists && !u.SuspendedBy(iam.DoubtOfRestore) {
 		suspend(tx, m, &u, iam.DoubtOfRestore)
-		putChangedUser(tx, m, u, byRestore)
+		putChangedUser(tx, m, u)
 	}
 	return exists
+}
+
+// isDisabledByList tells whether a client, an organization or a provider is disabled only because of listed changes.
+func isDisabledByList(tx *store.Tx, subject iam.ID) bool {
+	return slices.ContainsFunc(tx.UndoneChangesOf(subject), func(c iam.UndoneChange) bool { return c.Enables })
 }
 
 // suspendClient disables a client, but spares the API keys and device passwords that replaceClient would end. The
 // restore has ended its sessions.
 func suspendClient(tx *store.Tx, m Meta, change *iam.UndoneChange) bool {
 	c, exists := tx.Client(change.Subject)
-	enables := func(other iam.UndoneChange) bool { return other.Enables }
-	change.Enables = c.Active || slices.ContainsFunc(tx.UndoneChangesOf(change.Subject), enables)
+	change.Enables = c.Active || isDisabledByList(tx, change.Subject)
 
 	if c.Active {
 		c.Generation = m.Index
@@ -192,7 +196,7 @@ func (c *SettleUndoneChanges) settle(tx *store.Tx, m Meta, change iam.UndoneChan
 func endRestoreSuspension(tx *store.Tx, m Meta, last iam.UndoneChange) {
 	if u, _ := tx.User(last.Subject); u.SuspendedBy(iam.DoubtOfRestore) {
 		liftSuspension(tx, m, &u, iam.DoubtOfRestore)
-		putChangedUser(tx, m, u, byRestore)
+		putChangedUser(tx, m, u)
 	}
 
 	if c, _ := tx.Client(last.Subject); last.Enables && c.Hold == iam.HoldDisabled {

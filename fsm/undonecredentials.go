@@ -66,7 +66,7 @@ func endUndonePassword(tx *store.Tx, m Meta, change iam.UndoneChange) (iam.User,
 
 	ended := u.WithHash(iam.UnusableHash, len(u.PreviousHashes)+1) // it may be stolen, so nobody may choose it again
 	ended.MustChangePassword = false
-	putChangedUser(tx, m, ended, byRestore)
+	putChangedUser(tx, m, ended)
 	return iam.User{ID: u.ID, PasswordHash: u.PasswordHash, MustChangePassword: u.MustChangePassword}, true
 }
 
@@ -79,7 +79,7 @@ func bringBackPassword(tx *store.Tx, m Meta, kept iam.User) bool {
 
 	u.PasswordHash, u.MustChangePassword = kept.PasswordHash, kept.MustChangePassword
 	u.PreviousHashes = u.PreviousHashes[1:]
-	putChangedUser(tx, m, u, byRestore)
+	putChangedUser(tx, m, u)
 	return true
 }
 
@@ -89,11 +89,11 @@ func endUndoneEmail(tx *store.Tx, m Meta, change iam.UndoneChange) (iam.User, bo
 		return u, false
 	}
 
-	kept := iam.User{ID: u.ID, Email: u.Email, Verified: u.Verified}
-	u.Email, u.Verified = "", false
+	ended := u
+	ended.Email, ended.Verified = "", false
 	dropTickets(tx, u.ID)
-	putChangedUser(tx, m, u, byRestore)
-	return kept, true
+	changeUser(tx, m, u, ended, byRestore)
+	return iam.User{ID: u.ID, Email: u.Email, Verified: u.Verified}, true
 }
 
 func bringBackEmail(tx *store.Tx, m Meta, kept iam.User) bool {
@@ -102,8 +102,9 @@ func bringBackEmail(tx *store.Tx, m Meta, kept iam.User) bool {
 		return false
 	}
 
+	old := u
 	u.Email, u.Verified = kept.Email, kept.Verified
-	putChangedUser(tx, m, u, byRestore)
+	changeUser(tx, m, old, u, byRestore)
 	return true
 }
 

@@ -15,8 +15,7 @@ func suspendOrganization(tx *store.Tx, m Meta, change *iam.UndoneChange) bool {
 		return false
 	}
 
-	enables := func(other iam.UndoneChange) bool { return other.Enables }
-	change.Enables = !o.Disabled || slices.ContainsFunc(tx.UndoneChangesOf(o.ID), enables)
+	change.Enables = !o.Disabled || isDisabledByList(tx, o.ID)
 
 	if !o.Disabled {
 		o.SignOut = nil // what is left of enabling it would now end the keys

@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"slices"
-
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -15,8 +13,7 @@ func suspendProvider(tx *store.Tx, m Meta, change *iam.UndoneChange) bool {
 		return false
 	}
 
-	enables := func(other iam.UndoneChange) bool { return other.Enables }
-	change.Enables = !p.Disabled || slices.ContainsFunc(tx.UndoneChangesOf(p.ID), enables)
+	change.Enables = !p.Disabled || isDisabledByList(tx, p.ID)
 	setProviderDisabled(tx, m, p, true)
 	return true
 }

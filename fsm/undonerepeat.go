@@ -63,7 +63,7 @@ func repeatForUser(tx *store.Tx, m Meta, u iam.User, change iam.UndoneChange) er
 	case u.Fed:
 		return errComesWithFeed()
 	case slices.ContainsFunc(iam.UserFields.Compare(&u, &changed), isKeptFromAdministrators):
-		putChangedUser(tx, m, changed, byRestore)
+		putChangedUser(tx, m, changed)
 		return nil
 	}
 	return applyAndRecord(tx, m, &UpdateUser{User: changed})

@@ -228,8 +228,8 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 		granted(tx, m, "user.confirmed", u.ID.String(), []string{u.Ownership.Name})
 	}
 
-	why := byUpdate
-	why.inferred = c.Inferred
+	m.inferred = c.Inferred
+	why := cause{sparedBefore: dating}
 	if c.FalseAlarm && u.Active {
 		why.reason = falseAlarm
 	}

@@ -84,7 +84,7 @@ func (c *DisableInactive) apply(tx *store.Tx, m Meta) (any, error) {
 		return false, nil
 	}
 
-	changeUser(tx, m, old, u, byInactivity)
+	changeUser(tx, m, old, u, cause{reason: "inactivity", sparedBefore: holdTakeover})
 	return true, nil
 }
 
@@ -125,7 +125,7 @@ func (c *OffboardUser) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	u.PasswordHash, u.PreviousHashes, u.MustChangePassword, u.SitePassword = iam.UnusableHash, stolen, false, false
-	putChangedUser(tx, m, u, byCommand)
+	putChangedUser(tx, m, u)
 	endSessionsOf(tx, m, u.ID) // an account that was disabled already has none, but may have got a link or a key since
 	endLeaversCredentials(tx, m, u.ID)
 	dismissAdministrator(tx, m, u)

@@ -61,7 +61,7 @@ func (c *LockUser) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	u.LockedUntil = c.Until
-	putChangedUser(tx, m, u, byThoroughCommand)
+	putChangedUser(tx, m, u)
 	return nil, nil
 }
 

@@ -40,22 +40,10 @@ func ownerConfirmedAt(r *store.Reader, u iam.User) time.Time {
 
 // UserDetails leaves out the fields that have their own column in keystone_users.
 func UserDetails(u *iam.User) api.UserDetails {
-	return api.UserDetails{
-		MustConfirm:        u.MustConfirm,
-		ConfirmedApart:     u.ConfirmedApart.Std(),
-		DirectoryName:      u.DirectoryName,
-		OwningDirectory:    u.OwningDirectory,
-		OwningProvider:     u.Ownership.Name,
-		OwnerConfirmedAt:   u.Ownership.ConfirmedAt.Std(),
-		AwaitsLink:         u.Ownership.MayLink,
-		KeptLocal:          u.Ownership.KeptLocal,
-		Hold:               string(u.Hold),
-		AwaitsFactor:       u.AwaitsFactor,
-		PasswordLost:       u.PasswordLost,
-		Outsider:           u.Outsider,
-		MustChangePassword: u.MustChangePassword,
-		ExpiresAt:          u.ExpiresAt.Std(),
-	}
+	d := resource.ExportPlainUserFields(u)
+	d.ConfirmedApart, d.ExpiresAt = u.ConfirmedApart.Std(), u.ExpiresAt.Std()
+	d.OwnerConfirmedAt = u.Ownership.ConfirmedAt.Std()
+	return d
 }
 
 // ClientDetails leaves out the fields that have their own column in keystone_clients.

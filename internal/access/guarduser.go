@@ -146,10 +146,8 @@ var userEffects = []struct {
 }
 
 func extendsAccountOrMembership(old, next *iam.User) bool {
-	return iam.EndsLater(next.ExpiresAt, old.ExpiresAt) || slices.ContainsFunc(old.Memberships, func(was iam.MembershipTerms) bool {
-		is, _ := next.RecordedTerms(was.ID)
-		return next.IsMember(was.ID) && iam.EndsLater(is.Until, was.Until)
-	})
+	c := iam.UserFields.Compare(old, next)
+	return c.Of("ExpiresAt").Gained || c.Of("Memberships").Gained
 }
 
 // changesMoreThanTexts compares the whole row, so a new field needs admin:users unless it is named here.

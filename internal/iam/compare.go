@@ -3,6 +3,7 @@ package iam
 import (
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // Writer is a set of those who may write a field. The zero Writer leaves it to the state machine.
@@ -99,6 +100,12 @@ func (fields Fields[R]) CopyPart(to, from *R, writer Writer) {
 
 // Copy copies the field from one row to another.
 func (f *Field[R]) Copy(to, from *R) { f.Is.copy(to, from) }
+
+// IsOn tells whether the field is a switch that is on.
+func (f *Field[R]) IsOn(row *R) bool { return f.Is.value(row) == any(true) }
+
+// Word names a switch in audit entries and feeds.
+func (f *Field[R]) Word() string { return strings.TrimPrefix(f.Name, "is_") }
 
 // TakeAway turns a permission off, or a restriction on.
 func (f *Field[R]) TakeAway(row *R) { f.Is.takeAway(row) }

@@ -8,7 +8,7 @@ import (
 
 // This file defines the content of a feed. Sites and centers of other versions read it, so field numbers never change,
 // and a missing field must keep its earlier meaning. A new field that restricts access also needs a name in
-// site.Row.Needs.
+// site.Row.Needs, which a user's mark gets from UserFields.
 
 // FeedFormat is the format of feeds and reports. It is independent of the command version and of the store's format.
 const FeedFormat = 1
@@ -223,6 +223,22 @@ type FedUser struct {
 
 	Outsider     bool `cbor:"194,keyasint,omitempty"`
 	Organization ID   `cbor:"401,keyasint,omitzero"`
+}
+
+// ForFeed returns the fields that a feed carries as they are.
+func (u User) ForFeed() *FedUser {
+	return &FedUser{
+		Username: u.Username, Email: u.Email, Verified: u.Verified, Profile: u.Profile,
+		CreatedAt: u.CreatedAt, ExpiresAt: u.ExpiresAt, Outsider: u.Outsider, Organization: u.Organization,
+	}
+}
+
+// User is the reverse of ForFeed.
+func (u *FedUser) User() User {
+	return User{
+		Username: u.Username, Email: u.Email, Verified: u.Verified, Profile: u.Profile,
+		CreatedAt: u.CreatedAt, ExpiresAt: u.ExpiresAt, Outsider: u.Outsider, Organization: u.Organization,
+	}
 }
 
 // FedMembership is a role or group that somebody has for a limited time.

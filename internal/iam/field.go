@@ -26,7 +26,8 @@ type Field[R any] struct {
 	When func(old, next *R) bool
 	// Revokes tells whether a change invalidates issued tokens. Nil: none does.
 	Revokes func(old, next *R) bool
-	// Audit is the type of the audit entry that shows the change. "": there is only the entry for the row.
+	// Audit is the type of the audit entry that shows the change. "": there is only the entry for the row. For a
+	// user, only a switch can have one.
 	Audit string
 }
 

@@ -39,12 +39,13 @@ var UserFields = Fields[User]{
 		Is: permission(func(u *User) *bool { return &u.Active }),
 	},
 	{
-		Go: "Superuser", Name: "is_superuser", By: editable, Loss: CutsAccess,
+		Go: "Superuser", Name: "is_superuser", By: editable, Loss: CutsAccess, Audit: "user.superuser_changed",
 		Is: permission(func(u *User) *bool { return &u.Superuser }),
 	},
 	{
 		Go: "Outsider", Name: "is_outsider", By: editable, Loss: SignsOut, Undone: UndoneOutsider,
-		Is: restriction(func(u *User) *bool { return &u.Outsider }),
+		Audit: "user.outsider_changed",
+		Is:    restriction(func(u *User) *bool { return &u.Outsider }),
 	},
 	{
 		Go: "Organization", Name: "organization", By: editable, Loss: SignsOut,

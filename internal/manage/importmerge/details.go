@@ -10,17 +10,10 @@ import (
 )
 
 func importUserDetails(u *iam.User, d api.UserDetails) {
-	u.MustConfirm, u.ConfirmedApart, u.DirectoryName = d.MustConfirm, iam.TimeOf(d.ConfirmedApart), d.DirectoryName
-	u.OwningDirectory, u.Hold, u.AwaitsFactor = d.OwningDirectory, iam.Hold(d.Hold), d.AwaitsFactor
-	u.PasswordLost = d.PasswordLost
-	u.Outsider = d.Outsider
-	u.Ownership = iam.Ownership{
-		Name:        d.OwningProvider,
-		ConfirmedAt: iam.TimeOf(d.OwnerConfirmedAt),
-		MayLink:     d.AwaitsLink,
-		KeptLocal:   d.KeptLocal,
-	}
-	u.MustChangePassword, u.ExpiresAt = d.MustChangePassword, iam.ExpiryOf(&d.ExpiresAt)
+	resource.ImportPlainUserFields(u, d)
+	u.ConfirmedApart, u.ExpiresAt = iam.TimeOf(d.ConfirmedApart), iam.ExpiryOf(&d.ExpiresAt)
+	u.Ownership.ConfirmedAt = iam.TimeOf(d.OwnerConfirmedAt)
+
 	for _, hash := range d.PreviousHashes {
 		kept, _ := secret.Keep(hash) // a hash that can't be verified is marked, and matches no password
 		u.PreviousHashes = append(u.PreviousHashes, kept)

@@ -269,12 +269,12 @@ func (f *concernFinder) addSignedIn(clientID string) {
 func (c *Comparison) clientsOf(old, next iam.User, losesSignIn bool) []clientPair {
 	var ids []iam.ID
 	switch {
-	case next.Outsider && !old.Outsider:
+	case losesSignIn:
+		ids = c.clientsNaming(access.CurrentHeldIDs(c.before.State, old))
+	case c.rights && iam.UserFields.Loses(new(old), new(next), iam.SignsOut):
 		for _, client := range c.everyClient() {
 			ids = append(ids, client.ID)
 		}
-	case losesSignIn:
-		ids = c.clientsNaming(access.CurrentHeldIDs(c.before.State, old))
 	case c.rights:
 		had, has := access.CurrentHeldIDs(c.before.State, old), access.CurrentHeldIDs(c.after.State, next)
 		ids = c.clientsNaming(iam.Without(had, has))

@@ -21,12 +21,24 @@ func checkNewEventFilters(stored, filters []string) error {
 }
 
 func matchesAnEventType(filter string) bool {
-	return slices.ContainsFunc(strings.Fields(eventTypes), func(name string) bool {
+	return slices.ContainsFunc(allEventTypes, func(name string) bool {
 		return audit.IsOfType(iam.AuditEntry{Type: name}, []string{filter})
 	})
 }
 
-// eventTypes are the types of all audit events. TestEventTypesAreListed compares them with the code.
+var allEventTypes = slices.Concat(strings.Fields(eventTypes), auditsOf(iam.UserFields), auditsOf(iam.ClientFields))
+
+func auditsOf[R any](fields iam.Fields[R]) (types []string) {
+	for _, f := range fields {
+		if f.Audit != "" {
+			types = append(types, f.Audit)
+		}
+	}
+	return types
+}
+
+// eventTypes are the types of the audit events that no table of fields names. TestEventTypesAreListed
+// compares them with the code.
 const eventTypes = `
 	access.denied
 	access_request.approved access_request.created access_request.declined access_request.withdrawn
@@ -35,16 +47,8 @@ const eventTypes = `
 	audit.dropped audit.sequence_skipped audit.trimmed
 	authority.domain_added authority.saved
 	browser.ended browser.finished browser.proved browser.started
-	client.activity_changed client.admit_changed client.allowed_groups_changed client.allowed_roles_changed
-	client.android_apps_changed client.apple_apps_changed client.cache_lease_changed client.cache_lease_suspended
-	client.claims_changed client.created client.default_scopes_changed client.deleted client.first_party_changed
-	client.insecure_redirects_changed client.keep_sessions_changed client.keycloak_tokens_changed
-	client.keys_sent_to_site client.limit_roles_changed client.locked_down client.open_paths_changed client.routes_changed
-	client.passkey_origins_changed client.passwords_changed client.radius_changed client.redirect_uris_changed
-	client.refused client.requestable_scopes_changed client.revoked client.role_names_changed client.scopes_changed
-	client.second_factor_changed client.secret_rotated client.service_roles_changed client.sudo_group_changed
-	client.token_roles_changed client.trust_changed client.updated client.web_origins_changed
-	client.wildcard_redirects_changed client.workload_changed
+	client.cache_lease_suspended client.created client.deleted client.keys_sent_to_site client.locked_down
+	client.refused client.revoked client.secret_rotated client.updated
 	cluster.backup_copied cluster.backup_lost cluster.backup_made cluster.backup_read cluster.compacted
 	cluster.compaction_started cluster.date_confirmed cluster.epoch_raised cluster.initialized
 	cluster.key_replacement_canceled cluster.key_replacement_started cluster.keys_replaced
@@ -104,9 +108,8 @@ const eventTypes = `
 	user.access_ended user.access_restored user.activity_changed user.blocked user.confirmed user.created
 	user.deleted user.disabled user.email_changed user.enabled user.expired user.expiry_changed user.groups_changed
 	user.left_directory user.link_renewed user.locked user.locked_by_administrator user.locked_down
-	user.membership_end_changed user.membership_expired user.offboarded user.organization_changed
-	user.outsider_changed user.owner_changed user.posix_changed user.returned_to_directory user.revoked
-	user.roles_changed user.site_credentials_ended user.site_credentials_returned user.superuser_changed
-	user.suspended user.suspension_ended user.unblocked user.unlocked user.updated
+	user.membership_end_changed user.membership_expired user.offboarded user.organization_changed user.owner_changed
+	user.posix_changed user.returned_to_directory user.revoked user.roles_changed user.site_credentials_ended
+	user.site_credentials_returned user.suspended user.suspension_ended user.unblocked user.unlocked user.updated
 	webhook.test
 `

@@ -18,7 +18,7 @@ type restriction struct {
 // options would put more roles into the client's tokens.
 const needsKeycloakOptions = "keycloak_options"
 
-var restrictions = []restriction{
+var restrictions = slices.Concat([]restriction{
 	{"api", "the kind API", isAPI},
 	{needsKeycloakOptions, "Keycloak compatibility options (such as Keycloak-style tokens or wildcard redirect URIs)", func(c iam.FeedChange) bool {
 		return c.Client != nil && c.Client.Client.HasKeycloakOptions()
@@ -26,8 +26,19 @@ var restrictions = []restriction{
 	{"protocol", "the protocol LDAP or RADIUS", func(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.Protocol != "" }},
 	{"scim", "the protocol SCIM", func(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.Protocol == iam.ProtocolSCIM }},
 	{"workload", "a workload identity", func(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.Workload != nil }},
-	{"outsider", "the outsider mark", func(c iam.FeedChange) bool { return c.User != nil && c.User.Outsider }},
+}, restrictionsOfUsers(), []restriction{
 	{"organization", "an organization", isOwnedByOrganization},
+})
+
+// restrictionsOfUsers are the marks that iam.UserFields has. A mark that keeps a person out is sent as a disabled row.
+func restrictionsOfUsers() (all []restriction) {
+	for _, f := range iam.UserFields {
+		if f.Audit != "" && f.Is.Direction == iam.IsRestriction {
+			has := func(c iam.FeedChange) bool { return c.User != nil && f.IsOn(new(c.User.User())) }
+			all = append(all, restriction{f.Word(), "the " + f.Word() + " mark", has})
+		}
+	}
+	return all
 }
 
 func isAPI(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.IsAPI() }

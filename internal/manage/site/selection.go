@@ -248,22 +248,10 @@ func (s *selection) decide(given iam.User) (u iam.User, h holding, selected bool
 
 func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 	withdrawn := s.r.Withdrawal(u.ID)
-	row := &iam.FedUser{
-		Username:    u.Username,
-		Email:       u.Email,
-		Profile:     u.Profile,
-		Verified:    u.Verified,
-		Roles:       h.roles,
-		Groups:      h.groups,
-		ExpiresAt:   u.ExpiresAt,
-		CreatedAt:   u.CreatedAt,
-		NeedsFactor: h.needsFactor,
-		Sessions:    iam.FeedMark{Epoch: s.epoch, Index: withdrawn.Sessions},
-		Factors:     withdrawn.Factors,
-		Losses:      withdrawn.Losses,
-		Outsider:    u.Outsider,
-	}
-	row.Organization = u.Organization
+	row := u.ForFeed()
+	row.Roles, row.Groups, row.NeedsFactor = h.roles, h.groups, h.needsFactor
+	row.Sessions = iam.FeedMark{Epoch: s.epoch, Index: withdrawn.Sessions}
+	row.Factors, row.Losses = withdrawn.Factors, withdrawn.Losses
 
 	posix, _ := s.r.Posix(u.ID)
 	row.Posix = posix.Choice()
