@@ -39,7 +39,7 @@ type ImportRequest struct {
 	// Set this field if you import only some of the users or only some of their fields, for example from a CSV file.
 	Partial *ImportPartial `json:"partial,omitempty"`
 	// Which of the user fields `phone`, `locale` and `attributes.NAME` the source has. The others keep their values. Without this list,
-	// a row replaces all of them together.
+	// the source has all of them.
 	ProfileFields []string `json:"profile_fields,omitzero"`
 
 	Scopes   []ImportScope   `json:"scopes,omitempty"` // The scopes to import.

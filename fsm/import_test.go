@@ -344,7 +344,6 @@ func TestImportKeepsWhatWasChangedHere(t *testing.T) {
 	}
 }
 
-// TestImportOfExtendedProfiles: the extension is a part of its own, which users without one do not have.
 func TestImportOfExtendedProfiles(t *testing.T) {
 	m := peopled(t)
 	s := importInto(m)
@@ -364,8 +363,8 @@ func TestImportOfExtendedProfiles(t *testing.T) {
 		t.Errorf("what was changed here is lost: %+v", u)
 	}
 	s.want("+0 ~1 =0 -0 !0", people(with(cat, func(u *iam.User) { u.Bio = "x" })))
-	if u := m.userOf(id('u', 3)); u.Extended() {
-		t.Errorf("what is gone at the source is here: %+v", u)
+	if u := m.userOf(id('u', 3)); u.Phone != "" || len(u.Attributes) > 0 || u.Locale != "fr" {
+		t.Errorf("what is gone at the source is here, or the locale is gone with it: %+v", u)
 	}
 
 	dog := theirs(4, "dog", "h", "user")
@@ -374,8 +373,8 @@ func TestImportOfExtendedProfiles(t *testing.T) {
 	u.Phone = "+4930123458"
 	m.do(&UpdateUser{User: u})
 	s.bring(people(with(dog, func(u *iam.User) { u.Phone = "+4930123459" })))
-	if u := m.userOf(id('u', 4)); u.Phone != "+4930123458" {
-		t.Errorf("the first number at the source replaced the one that was set here: %+v", u)
+	if u := m.userOf(id('u', 4)); u.Phone != "+4930123459" {
+		t.Errorf("the first number at the source is no change: %+v", u)
 	}
 }
 

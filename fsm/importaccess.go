@@ -47,12 +47,12 @@ func (b *importing) keepsImportedFactor(row ImportedUser, rec iam.Imported) bool
 }
 
 // followAccess completes a merged user. It writes nothing, because the row may still be refused.
-func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, p *columnGroups, rec *iam.Imported) {
+func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, lockChanged, rolesChanged bool, rec *iam.Imported) {
 	if b.m.Version.Predates(iam.ImportsFollowAccess) {
 		return
 	}
 
-	followLock(u, old, row.User.LockedUntil, p.changed(rec.Marks, userRest), rec)
+	followLock(u, old, row.User.LockedUntil, lockChanged, rec)
 	if row.hasNoPassword() && !rec.NoPassword && !old.ID.IsZero() {
 		b.removePassword(u, row.User, *rec)
 	}
@@ -75,7 +75,7 @@ func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, p 
 	}
 
 	rec.NoPassword, rec.AwaitsFactor = row.hasNoPassword(), row.User.AwaitsFactor
-	b.giveDefaultRole(u, p.changed(rec.Marks, userRoles), rec)
+	b.giveDefaultRole(u, rolesChanged, rec)
 	rec.Unreadable = rec.Unreadable && b.takesRest && row.User.Active
 	b.followOwner(u, old, row)
 }
@@ -93,11 +93,11 @@ func (b *importing) followHeldMailReset(u iam.User, held bool, rec *iam.Imported
 }
 
 // followLock sets, changes or lifts the lock if the source has done so.
-func followLock(u *iam.User, old iam.User, theirs iam.Time, timesChanged bool, rec *iam.Imported) {
+func followLock(u *iam.User, old iam.User, theirs iam.Time, lockChanged bool, rec *iam.Imported) {
 	u.LockedUntil = old.LockedUntil
 	switch {
 	case theirs == rec.LockedUntil:
-	case !timesChanged: // an earlier release has imported this lock, and kept no record of it
+	case !lockChanged: // an earlier release has imported this lock, and kept no record of it
 	case old.LockedUntil == rec.LockedUntil && !rec.LockedHere:
 		u.LockedUntil = theirs
 	case old.LockedUntil == iam.LockedByAdministrator:

@@ -12,8 +12,8 @@ import (
 // crash neither loses nor repeats a row. The invariants of the single-row commands also hold: names are unique, references are valid, one
 // administrator remains, and no token grants more than the rows allow.
 //
-// Rows, and parts of rows, that the source has not changed since the last import are skipped. A local edit therefore stays until the source
-// changes the same part. Its value is an ImportOutcome.
+// Rows and fields that the source has not changed since the last import are skipped. A local edit therefore stays until the source
+// changes the same field. Its value is an ImportOutcome.
 type ImportBatch struct {
 	Source     string `cbor:"1,keyasint"`
 	After      string `cbor:"2,keyasint"` // the cursor that the import has now
@@ -68,6 +68,8 @@ type ImportBatch struct {
 	ProfileFields []string `cbor:"2251,keyasint,omitempty"`
 	// PartialFields are the profile fields that a partial source has. Its rows have the stored values of the others.
 	PartialFields []string `cbor:"2252,keyasint,omitempty"`
+	// Omitted are the API's names of other fields of users that a partial source lacks.
+	Omitted []string `cbor:"2253,keyasint,omitempty" since:"12"`
 
 	// MostSuspended is the limit for ApplyBrake. 0 means iam.MostVanished.
 	MostSuspended int `cbor:"-"`
@@ -127,7 +129,8 @@ type ImportedUser struct {
 	// Organization is nil if the source does not say. Administers says that the user is one of its administrators.
 	Organization *NamedOrganization `cbor:"441,keyasint,omitzero"`
 	Administers  bool               `cbor:"442,keyasint,omitempty"`
-	// TellsExtension says that the row has a phone number, a locale or attributes, even if they are empty.
+	// TellsExtension says that the row has a phone number, a locale or attributes, even if they are empty. Only
+	// command version 11 reads it.
 	TellsExtension bool `cbor:"2250,keyasint,omitempty"`
 }
 
@@ -242,6 +245,7 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 
 	b := &importing{
 		batch:          c,
+		users:          c.sourceOfUsers(),
 		tx:             tx,
 		m:              m,
 		begun:          tx.Changed(),
@@ -291,6 +295,7 @@ func (c *ImportBatch) isBulk() bool { return c.rows() >= bulkRows }
 // importing is the state of one ImportBatch while it is being applied.
 type importing struct {
 	batch *ImportBatch
+	users userSource
 	tx    *store.Tx
 	m     Meta
 	begun int // how many rows the transaction had changed before
@@ -450,7 +455,7 @@ func (b *importing) refuseByRule(kind iam.ImportKind, id iam.ID, rule iam.Rule, 
 func (b *importing) known(kind iam.ImportKind, id iam.ID) (rec iam.Imported, known bool) {
 	rec, known = b.tx.Imported(kind, id)
 	if !known || rec.Source != b.batch.Source {
-		return iam.Imported{}, false // new, or from another import: all parts count as changed
+		return iam.Imported{}, false // new, or from another import
 	}
 	return rec, true
 }

@@ -269,6 +269,7 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 		parts[len(parts)-1].NamesFields = c.NamesFields
 		parts[len(parts)-1].ProfileFields = c.ProfileFields
 		parts[len(parts)-1].PartialFields = c.PartialFields
+		parts[len(parts)-1].Omitted = c.Omitted
 	}
 
 	begin()

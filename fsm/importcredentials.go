@@ -32,19 +32,20 @@ func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 	}
 
 	was, _ := b.known(iam.ImportUser, old.ID)
-	p := partsOfUser(row)
-	b.dropOutdatedPassword(&row, p, was)
+	mark := iam.MarkOfText(string(row.Hash))
+	if b.dropOutdatedPassword(&row, was) {
+		mark = userMark(was, "PasswordHash")
+	}
+
 	b.alignPasswordDate(&old, row, &was)
 	u, rec := old, was
 	if row.User.LockedUntil > rec.LockedUntil {
 		followLock(&u, old, row.User.LockedUntil, true, &rec)
-		rec.Marks = withMarksOf(rec.Marks, nil, userRest) // so that the next valid row can lift the lock
+		setUserMark(&rec, "LockedUntil", iam.Mark{}) // so that the next valid row can lift the lock
 	}
 
-	if row.User.MustChangePassword {
-		details := withMarksOf(rec.Details, marksOfUserDetails(&row.User), userMustChangeDetail)
-		userDetails.merge(&u, &row.User, rec.Details, details)
-		rec.Details = details
+	if row.User.MustChangePassword && markDemandForPassword(&rec, &row.User) {
+		u.MustChangePassword = true
 	}
 
 	if row.User.AwaitsFactor && !rec.AwaitsFactor {
@@ -52,7 +53,7 @@ func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 		rec.AwaitsFactor = u.AwaitsFactor
 	}
 
-	b.takeChangedPassword(&u, row, p.marks, &rec)
+	b.takeChangedPassword(&u, row, mark, &rec)
 	if sameRow(old, u) || keepAnAdmin(b.tx, b.m, old, u) != nil {
 		return
 	}
@@ -68,8 +69,8 @@ func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 
 // takeChangedPassword ends a password that the source has replaced or removed. The new password works only if the batch
 // has TrustPasswords, and the username or email address shows that the row is about the same person.
-func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, marks []byte, rec *iam.Imported) {
-	isChanged := markAt(marks, userPassword) != markAt(rec.Marks, userPassword) && !bytes.Equal(row.Hash, untoldDigest[:])
+func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, mark iam.Mark, rec *iam.Imported) {
+	isChanged := mark != userMark(*rec, "PasswordHash") && !bytes.Equal(row.Hash, untoldDigest[:])
 	if !isChanged || iam.Unusable(u.PasswordHash) {
 		return
 	}
@@ -90,8 +91,8 @@ func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, marks []b
 	}
 
 	if u.PasswordHash != old.PasswordHash {
-		rec.Marks = withMarksOf(rec.Marks, marks, userPassword)
-		rec.Marks = withMarksOf(rec.Marks, nil, userRest) // so that the next valid row can correct the date
+		setUserMark(rec, "PasswordHash", mark)
+		setUserMark(rec, timesField, iam.Mark{}) // so that the next valid row can correct the date
 	}
 }
 
@@ -153,10 +154,12 @@ func (b *importing) endLoginsOfReplacedPassword(old iam.User, row ImportedUser, 
 
 // isMarkOfHash tells whether a part of a row was made from this hash of the source.
 func isMarkOfHash(marks []byte, part int, hash string) bool {
+	return markOfHash(hash) == markAt(marks, part)
+}
+
+func markOfHash(hash string) iam.Mark {
 	sum := sha256.Sum256([]byte(hash))
-	p := &columnGroups{}
-	p.add(string(sum[:]))
-	return markAt(p.marks, 0) == markAt(marks, part)
+	return iam.MarkOfText(string(sum[:]))
 }
 
 const passwordMayBeOld = "the password was not imported, because it may be an old one. If it is current, set password_changed_at in the source"
@@ -197,21 +200,19 @@ func (b *importing) predatesUndatedPassword(row ImportedUser, rec iam.Imported) 
 	return isOlderRow && !hasNoDates && row.User.PasswordChangedAt < rec.UndatedRowTime
 }
 
-// dropOutdatedPassword keeps a row of an older copy from changing the password, or what is recorded about it.
-func (b *importing) dropOutdatedPassword(row *ImportedUser, p *columnGroups, rec iam.Imported) (differed bool) {
+// dropOutdatedPassword keeps a row of an older copy from changing the password. The caller keeps its mark.
+func (b *importing) dropOutdatedPassword(row *ImportedUser, rec iam.Imported) (isDropped bool) {
 	if !b.predatesUndatedPassword(*row, rec) {
 		return false
 	}
 
-	differed = p.changed(rec.Marks, userPassword)
-	p.marks = withMarksOf(p.marks, rec.Marks, userPassword)
 	row.User.PasswordHash = iam.UnusableHash
 	row.User.PasswordChangedAt = 0
 	row.Hash = untoldDigest[:]
 	if rec.NoPassword {
 		row.Hash = noPasswordDigest[:]
 	}
-	return differed
+	return true
 }
 
 // alignPasswordDate makes the date of an imported password comparable with a row that has lost its date, or got it back.
@@ -246,10 +247,10 @@ func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imp
 		rec.PasswordSet = 0
 	}
 
-	wasWithheld := b.lostDateEarlier(row, *rec) && len(was.Marks) > 0 && u.PasswordHash != row.User.PasswordHash && !iam.Unusable(u.PasswordHash)
+	wasWithheld := b.lostDateEarlier(row, *rec) && was.Source != "" && u.PasswordHash != row.User.PasswordHash && !iam.Unusable(u.PasswordHash)
 	if (hasLostDate || wasWithheld) && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
 		rec.NoPassword = rec.NoPassword && (was.NoPassword || iam.Unusable(u.PasswordHash))
-		rec.Marks = withMarksOf(rec.Marks, was.Marks, userPassword)
+		setUserMark(rec, "PasswordHash", userMark(was, "PasswordHash"))
 	}
 }
 
@@ -304,7 +305,7 @@ func (b *importing) sshKeys(row ImportedUser, rec *iam.Imported) (changed bool) 
 		}
 	}
 
-	if rec.Marks != nil { // the keys of a newly imported user get no audit entry of their own
+	if rec.Source != "" { // the keys of a newly imported user get no audit entry of their own
 		noteSSHKeyChange(b.tx, b.m, "ssh_key.added", user, added...)
 	}
 

@@ -27,17 +27,6 @@ var (
 		func(to, from *iam.Role) { to.Protected = from.Protected },
 		func(to, from *iam.Role) { to.BuiltIn = from.BuiltIn },
 	}
-	userDetails = details[iam.User]{
-		func(to, from *iam.User) { to.PreviousHashes = from.PreviousHashes },
-		userConfirmDetail:       func(to, from *iam.User) { to.MustConfirm, to.ConfirmedApart = from.MustConfirm, from.ConfirmedApart },
-		userDirectoryNameDetail: func(to, from *iam.User) { to.DirectoryName = from.DirectoryName },
-		func(to, from *iam.User) { to.OwningDirectory = from.OwningDirectory },
-		userHoldDetail:       func(to, from *iam.User) { to.Hold = from.Hold },
-		userGroupsDetail:     func(to, from *iam.User) { to.Groups = from.Groups },
-		userMustChangeDetail: func(to, from *iam.User) { to.MustChangePassword = from.MustChangePassword },
-		userExpiryDetail:     func(to, from *iam.User) { to.ExpiresAt = from.ExpiresAt },
-		userOutsiderDetail:   func(to, from *iam.User) { to.Outsider = from.Outsider },
-	}
 	clientDetails = details[iam.Client]{
 		func(to, from *iam.Client) { to.Audiences = from.Audiences },
 		func(to, from *iam.Client) { to.TokenFormat, to.TokenAlgorithm = from.TokenFormat, from.TokenAlgorithm },
@@ -71,12 +60,8 @@ var (
 	}
 )
 
-// These details have a mark only while they are set. The marks of all other rows keep their length, so those rows stay
-// unchanged for an import.
-const (
-	userOutsiderDetail = 8
-	clientAdmitDetail  = 25
-)
+// The details from clientAdmitDetail on have a mark only while they are set, so the marks of other rows keep their length.
+const clientAdmitDetail = 25
 
 // withoutUnsetMarks removes the marks of unset details from the end, down to the detail first.
 func withoutUnsetMarks(marks []byte, first int) []byte {
@@ -84,10 +69,6 @@ func withoutUnsetMarks(marks []byte, first int) []byte {
 		marks = marks[:last*markBytes]
 	}
 	return marks
-}
-
-func marksOfUserDetails(u *iam.User) []byte {
-	return withoutUnsetMarks(userDetails.marks(u), userOutsiderDetail)
 }
 
 func marksOfClientDetails(c *iam.Client) []byte {
@@ -226,6 +207,19 @@ func (p *columnGroups) changed(was []byte, part int) bool {
 		return len(was) >= to && !bytes.Equal(was[from:to], p.marks[from:to])
 	}
 	return len(was) != len(p.marks) || !bytes.Equal(was[from:to], p.marks[from:to])
+}
+
+// optionalChanged reports whether the source has changed the last part, which only some rows have. If no earlier import
+// has marked that part, a value that was set here stays.
+func (p *columnGroups) optionalChanged(part int, was []byte, setHere bool) bool {
+	from := part * markBytes
+	switch {
+	case len(p.marks) <= from:
+		return false
+	case len(was) <= from:
+		return !setHere
+	}
+	return !bytes.Equal(was[from:], p.marks[from:])
 }
 
 // same tells whether nothing has changed.

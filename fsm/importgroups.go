@@ -216,27 +216,12 @@ func (b *importing) groupsNamed(field string, names []string) (found []iam.ID, a
 	})
 }
 
-// userGroupsDetail is the place of a user's groups in userDetails.
-const userGroupsDetail = 5
-
-// groupStandIns returns the stand-in ids of a user's groups, from which the mark of these groups is computed.
-func groupStandIns(names []string) (ids []iam.ID) {
+// standIns returns the IDs from which the mark of a row's roles, groups or scopes is computed.
+func standIns(kind iam.ImportKind, names []string) (ids []iam.ID) {
 	for _, name := range names {
-		ids = append(ids, StandIn(iam.ImportGroup, name))
+		ids = append(ids, StandIn(kind, name))
 	}
 	return iam.SortedIDs(ids)
-}
-
-// joinGroups gives a user the groups that the source names, if it has changed them.
-func (b *importing) joinGroups(u *iam.User, old iam.User, row ImportedUser, was, marks []byte) {
-	u.Groups = old.Groups
-	if markAt(was, userGroupsDetail) == markAt(marks, userGroupsDetail) {
-		return
-	}
-	var all bool
-	if u.Groups, all = b.groupsNamed("groups", row.Groups); !all {
-		marks[userGroupsDetail*markBytes] ^= 0xff // the group may be there when the row comes again
-	}
 }
 
 const unknownInAccessRules = "its access rules name a role or a group that does not exist"

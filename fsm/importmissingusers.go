@@ -90,7 +90,8 @@ func (b *importing) freeAddress(address string) (isFree bool) {
 	b.takeAddress(&u, iam.User{}, true, true)
 	b.putUser(old, u)
 
-	rec.Marks = withMarksOf(rec.Marks, nil, userEmail, userVerified) // so that the row brings the address back
+	setUserMark(&rec, "Email", iam.Mark{}) // so that the row brings the address back
+	setUserMark(&rec, "Verified", iam.Mark{})
 	b.remember(rec)
 	return true
 }

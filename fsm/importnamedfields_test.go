@@ -45,8 +45,10 @@ func TestPartsOfABatchKeepItsNamedFields(t *testing.T) {
 	batch.ProfileFields = []string{iam.PhoneField}
 	batch.PartialFields = []string{iam.LocaleField}
 
+	batch.Omitted = []string{"roles"}
+
 	part := batch.Split()[0]
-	if !part.NamesFields || len(part.ProfileFields) != 1 || len(part.PartialFields) != 1 {
+	if !part.NamesFields || len(part.Omitted) != 1 || len(part.ProfileFields) != 1 || len(part.PartialFields) != 1 {
 		t.Errorf("the part has NamesFields %t and the fields %q, %q", part.NamesFields, part.ProfileFields, part.PartialFields)
 	}
 }

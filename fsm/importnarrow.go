@@ -63,30 +63,29 @@ func withoutCredentials(rec iam.Imported) iam.Imported {
 	return rec
 }
 
-// userParts are the fields behind the marks of partsOfUser.
-var userParts = details[iam.User]{
-	userName:      func(to, from *iam.User) { to.Username = from.Username },
-	userEmail:     func(to, from *iam.User) { to.Email = from.Email },
-	userProfile:   func(to, from *iam.User) { to.Profile = from.WithExtension(to.Profile) },
-	userActive:    func(to, from *iam.User) { to.Active = from.Active },
-	userVerified:  func(to, from *iam.User) { to.Verified = from.Verified },
-	userSuper:     func(to, from *iam.User) { to.Superuser = from.Superuser },
-	userRoles:     func(to, from *iam.User) { to.Roles = from.Roles },
-	userPassword:  func(to, from *iam.User) { to.PasswordHash = from.PasswordHash },
-	userRest:      func(to, from *iam.User) { to.LockedUntil = from.LockedUntil },
-	userExtension: func(to, from *iam.User) { to.Profile = to.WithExtension(from.Profile) },
+// narrowUser undoes what a refused row has added to u, and arranges that a valid row adds it.
+func (b *importing) narrowUser(u *iam.User, old iam.User, row ImportedUser, m *userMerge) {
+	wanted := *u
+	*u = b.narrowedUser(old, wanted, row, m.was, &m.rec)
+	withholdMarks(&m.rec, &m.was, m.fields, &old, &wanted, u)
+
+	if iam.Unusable(old.PasswordHash) { // withoutNewCredentials has taken the password out of the row
+		m.rec.SetMark("PasswordHash", m.was.Mark("PasswordHash"))
+	}
+
+	// A verified address that is removed leaves its digest in the flag's mark, until a row is valid or brings an address.
+	switch {
+	case u.Email != "":
+	case old.Email == "":
+		m.rec.SetMark("Verified", m.was.Mark("Verified"))
+	case old.Verified:
+		m.rec.SetMark("Verified", verifiedAddressMark(old.Email))
+	}
 }
 
-// withholdFromUser undoes what a refused row has added to u, and arranges that a valid row adds it. It returns the marks of the details.
-func (b *importing) withholdFromUser(u *iam.User, old iam.User, row ImportedUser, p *columnGroups, marks []byte, rec *iam.Imported) []byte {
-	if !b.narrows() {
-		withholdMemberships(u, old, p, marks, rec)
-		rememberVerifiedAddress(*u, old, p, *rec)
-		return marks
-	}
-	was, _ := b.known(iam.ImportUser, old.ID)
-	wanted := *u
-	*u = iam.UserFields.Narrow(old, wanted)
+// narrowedUser returns the stored user without the access that wanted lacks. It takes the withheld gains out of rec.
+func (b *importing) narrowedUser(old, wanted iam.User, row ImportedUser, was iam.Imported, rec *iam.Imported) iam.User {
+	u := iam.UserFields.Narrow(old, wanted)
 	if b.takesNewPassword(row, old, wanted) {
 		u.PasswordHash = wanted.PasswordHash
 	}
@@ -94,30 +93,21 @@ func (b *importing) withholdFromUser(u *iam.User, old iam.User, row ImportedUser
 		u.PasswordHash = iam.WithheldHash
 	}
 
-	sent := len(p.marks)
-	p.marks = userParts.marksAfterRefusal(&old, &wanted, u, was.Marks, p.marks)[:sent]
-	if len(was.Marks) < sent && sameRow(old.Profile, u.Profile) { // see optionalChanged
-		p.marks = p.marks[:userExtension*markBytes]
-	}
-	if iam.Unusable(old.PasswordHash) { // withoutNewCredentials has taken the password out of the row
-		p.marks = withMarksOf(p.marks, was.Marks, userPassword)
-	}
-	p.forget(userRest) // so that the next valid row never counts as unchanged
-	rememberVerifiedAddress(*u, old, p, was)
-
 	rec.DefaultRole = was.DefaultRole
 	if u.Hold != wanted.Hold {
 		rec.Hold = was.Hold
 	}
+
 	for _, terms := range u.Memberships {
 		if theirs, _ := wanted.RecordedTerms(terms.ID); theirs != terms {
-			rec.Memberships = append(slices.DeleteFunc(rec.Memberships, func(t iam.MembershipTerms) bool { return t.ID == terms.ID }), terms)
+			isReplaced := func(t iam.MembershipTerms) bool { return t.ID == terms.ID }
+			rec.Memberships = append(slices.DeleteFunc(rec.Memberships, isReplaced), terms)
 		}
 	}
-	return withoutUnsetMarks(userDetails.marksAfterRefusal(&old, &wanted, u, was.Details, marks), userOutsiderDetail)
+	return u
 }
 
-// withholdFromClient is withholdFromUser for a client.
+// withholdFromClient is narrowUser for a client.
 func withholdFromClient(c *iam.Client, old iam.Client, p *columnGroups, marks []byte, was iam.Imported) []byte {
 	wanted := *c
 	*c = narrowedClient(old, wanted)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestUnchangedRowOfAnEarlierImportGetsFieldMarks(t *testing.T) {
-	s := importInto(peopled(t))
+	s := importAt(t, OldestVersion)
 	row := theirs(3, "cat", "h")
 	row.User.Locale = "de"
 	s.bring(people(row))
@@ -28,6 +28,11 @@ func TestUnchangedRowOfAnEarlierImportGetsFieldMarks(t *testing.T) {
 }
 
 func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
+	testFirstFileWithFieldMarks(t, OldestVersion)
+	testFirstFileWithFieldMarks(t, version)
+}
+
+func testFirstFileWithFieldMarks(t *testing.T, later uint64) {
 	const nologin = "/sbin/nologin"
 	restricted := map[string]string{iam.ShellAttribute: nologin}
 	ordinary := map[string]string{iam.ShellAttribute: "/bin/bash"}
@@ -43,7 +48,7 @@ func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
 		{"restricted by the file", restricted, nil, ""},
 		{"restricted by the file, which now has a shell", restricted, ordinary, "/bin/bash"},
 	} {
-		s := importInto(peopled(t))
+		s := importAt(t, OldestVersion)
 		row := theirs(3, "cat", "h")
 		row.User.Locale = "de"
 		row.User.Attributes = c.imported
@@ -54,6 +59,7 @@ func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
 		edited.Attributes = restricted
 		s.do(&UpdateUser{User: edited})
 
+		s.atVersion(later)
 		row.User.Locale = "it"
 		row.User.Attributes = c.next
 		batch := people(row)
@@ -70,7 +76,7 @@ func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
 }
 
 func TestCorrectedRowKeepsEditsFromBeforeFieldMarks(t *testing.T) {
-	s := importInto(peopled(t))
+	s := importAt(t, OldestVersion)
 	row := theirs(3, "cat", "h")
 	row.User.FirstName = "Catherine"
 	row.User.Locale = "de"
@@ -83,6 +89,7 @@ func TestCorrectedRowKeepsEditsFromBeforeFieldMarks(t *testing.T) {
 	edited.Attributes = map[string]string{iam.ShellAttribute: "/sbin/nologin"}
 	s.do(&UpdateUser{User: edited})
 
+	s.atVersion(version)
 	for _, isRefused := range []bool{true, false} {
 		batch := people(row)
 		batch.PartialFields = []string{"first_name", iam.LocaleField, iam.AttributePrefix + iam.ShellAttribute}

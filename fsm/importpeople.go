@@ -1,153 +1,115 @@
 package fsm
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
-	"strconv"
 
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/store"
 )
-
-// The parts of a user.
-const (
-	userName = iota
-	userEmail
-	userProfile
-	userActive
-	userVerified
-	userSuper
-	userRoles
-	userPassword
-	userRest
-	userExtension // only for users who have, or once had, an extension at the source
-)
-
-func partsOfUser(row ImportedUser) *columnGroups {
-	u, p := &row.User, &columnGroups{marks: make([]byte, 0, (userRest+1)*markBytes), buf: make([]byte, 0, 256)}
-	p.add(u.Username)
-	p.add(u.Email)
-	p.add(u.FirstName, u.LastName, u.DisplayName, u.Bio)
-	p.add(strconv.FormatBool(u.Active))
-	p.add(strconv.FormatBool(u.Verified))
-	p.add(strconv.FormatBool(u.Superuser))
-	p.add(row.Roles...)
-	p.add(string(row.Hash))
-	p.add(moments(u.LockedUntil, u.LastLogin, u.PasswordChangedAt, u.CreatedAt, u.UpdatedAt)...)
-	return p
-}
-
-// WasDisabledAtSource tells whether a user's row was disabled at its last import.
-func WasDisabledAtSource(rec iam.Imported) bool {
-	return markAt(rec.Marks, userActive) == iam.MarkOfText(strconv.FormatBool(false))
-}
-
-func (b *importing) extendedPartsOfUser(row ImportedUser, rec iam.Imported) *columnGroups {
-	p := partsOfUser(row)
-	p.grow = true
-	if row.User.Extended() || len(rec.Marks) > userExtension*markBytes {
-		p.add(extensionText(row.User.Profile))
-	}
-	return p
-}
-
-// extensionText is what the mark of the part userExtension is made from.
-func extensionText(profile iam.Profile) string {
-	return string(store.Encode(iam.Profile{}.WithExtension(profile)))
-}
 
 // user imports a user. If a name is taken and last is false, it waits for a retry; see importWithRetry.
 func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
-	sent := row
-	refuseByRule := func(rule iam.Rule, field, reason string) (bool, error) {
-		b.takeRestOfUser(sent)
-		b.disableRefusedUser(row)
-		b.refuseByRule(iam.ImportUser, row.User.ID, rule, field, reason)
-		return false, nil
+	sent, id := row, row.User.ID
+	stored, known := b.known(iam.ImportUser, id)
+	if !b.m.Version.Has(iam.SixImportRules) || (b.takesRest && hasOldMarks(stored)) { // a refused row converts no record
+		return b.userBefore(row, last)
 	}
 
-	refuse := func(field, reason string) (bool, error) { return refuseByRule("", field, reason) }
-	id := row.User.ID
-	rec, known := b.known(iam.ImportUser, id)
-	p := b.extendedPartsOfUser(row, rec)
-	hasOutdatedPassword := b.dropOutdatedPassword(&row, p, rec)
 	old, exists := b.tx.User(id)
-	row.User.AwaitsFactor = row.User.AwaitsFactor || (row.LeavesFactor && !b.keepsImportedFactor(row, rec))
-	row.User.Groups = groupStandIns(row.Groups)
-	marks := marksOfUserDetails(&row.User)
+	m := b.compareUser(row, old, stored)
+	rec := &m.rec
 
-	if b.takesRest && !b.narrows() {
-		marks = b.withholdUserParts(row.User, old, p, marks, rec)
-	}
-
-	hasSameMarks := p.same(rec.Marks) && bytes.Equal(marks, rec.Details)
-	switch {
-	case exists && known && hasSameMarks && !hasOutdatedPassword && b.leavesUserAsIs(row, old, rec):
-		b.markFieldsOfUnchangedRow(row.User.Profile, rec)
-		b.done(iam.ImportUser, id, iam.ImportUnchanged)
-		return false, nil
-	case b.refusesFed(iam.ImportUser, id, old.Fed):
-		return false, nil
-	case known && !exists:
-		return refuse("id", deletedHereReason)
-	case (row.User.Superuser || old.Superuser) && !b.batch.Superusers:
-		return refuse("is_superuser", "only a superuser or the operator may import superusers"+superuserAdvice)
-	case b.whyOrganizationIsUnclear(row, rec) != "":
-		return refuse("organization", b.whyOrganizationIsUnclear(row, rec))
-	case b.hasPasskeyOfOtherUser(row):
-		return refuseByRule(iam.RuleTaken, fieldFactors, "one of the passkeys belongs to another user in Keystone")
-	}
-
-	if _, taken := b.tx.ClientByClientID(id.String()); taken && !exists {
-		// A token's subject must not be able to mean both a client and a user.
-		return refuse("id", "this user's id is the same as the client_id of an existing client. They must differ, "+
-			"or tokens for the two would have the same subject")
-	}
-
-	rec.Kind, rec.ID = iam.ImportUser, id
-	was := rec
-	u := b.merged(row, old, exists, p, &rec)
+	hasOutdatedPassword := b.dropOutdatedPassword(&row, m.was) && m.changed.has("PasswordHash")
 	if hasOutdatedPassword {
+		rec.SetMark("PasswordHash", m.was.Mark("PasswordHash"))
+		m.changed = iam.Without(m.changed, []string{"PasswordHash"})
 		b.note("password_hash", passwordMayBeOld)
 	}
 
-	userDetails.merge(&u, &row.User, rec.Details, marks)
-	b.joinGroups(&u, old, row, rec.Details, marks)
-	b.takeMemberships(&u, old, row, &rec)
-	u.Hold, u.Active = b.followHold(old.Hold, holdAfterImport(old.Hold, row.User, u.Hold), u.Active, &rec)
-	newOrganization := b.chooseOrganization(&u, old, row, &rec)
-	settleUser(b.tx, b.m, old, &u)
-	b.followAccess(&u, old, row, p, &rec)
+	row.User.AwaitsFactor = row.User.AwaitsFactor || (row.LeavesFactor && !b.keepsImportedFactor(row, *rec))
 
-	if b.takesRest {
-		marks = b.withholdFromUser(&u, old, row, p, marks, &rec)
+	switch {
+	case exists && known && len(m.changed) == 0 && !hasOutdatedPassword && b.leavesUserAsIs(row, old, *rec):
+		if hasOldMarks(stored) {
+			b.remember(*rec)
+		}
+		b.done(iam.ImportUser, id, iam.ImportUnchanged)
+		return false, nil
+	case b.refusesUser(sent, old, *rec):
+		return false, nil
 	}
 
-	b.keepInsideOrganization(&u, old, row, &rec)
+	rec.Kind, rec.ID = iam.ImportUser, id
+	u := b.mergedUser(row, old, m)
+	b.takeMemberships(&u, old, row, rec)
+	u.Hold, u.Active = b.followHold(old.Hold, holdAfterImport(old.Hold, row.User, u.Hold), u.Active, rec)
+	newOrganization := b.chooseOrganization(&u, old, row, rec)
+	settleUser(b.tx, b.m, old, &u)
+	b.followAccess(&u, old, row, m.changed.has("LockedUntil"), m.changed.has("Roles"), rec)
+
+	if b.takesRest {
+		b.narrowUser(&u, old, row, m)
+	}
+
+	b.keepInsideOrganization(&u, old, row, rec)
 
 	waits, refused, err := b.makeRoomForUser(&u, old, newOrganization, last)
 	switch {
 	case waits || err != nil:
 		return waits, err
 	case refused.Field != "":
-		return refuseByRule(refused.Rule, refused.Field, refused.Message)
+		b.refuseUser(sent, refused)
+		return false, nil
 	}
 
-	b.followSuspension(&u, row, &rec)
+	b.followSuspension(&u, row, rec)
 	outcome := b.writeUser(old, u, exists)
-	b.endWithdrawnAccess(old, u, row, was)
-	b.endLoginsOfReplacedPassword(old, row, was)
-	outcome = b.takeBelongings(old, u, row, &rec, outcome)
-	rec.Marks, rec.Details = p.marks, marks
+	b.endWithdrawnAccess(old, u, row, m.was)
+	b.endLoginsOfReplacedPassword(old, row, m.was)
+	outcome = b.takeBelongings(old, u, row, rec, outcome)
 	if !b.takesRest || len(row.DisabledBy) > 0 { // a refused row enables nobody
 		rec.DisabledBy = row.DisabledBy
 	}
 
-	b.recordPasswordDate(u, row, was, &rec)
-	b.remember(rec)
+	b.recordPasswordDate(u, row, m.was, rec)
+	b.remember(*rec)
 	b.done(iam.ImportUser, id, outcome)
 	return false, nil
+}
+
+// refusesUser refuses a row that can't be imported, whatever the merge would give. old is zero for a new user.
+func (b *importing) refusesUser(row ImportedUser, old iam.User, rec iam.Imported) bool {
+	refuse := func(rule iam.Rule, field, reason string) bool {
+		b.refuseUser(row, iam.FieldError{Field: field, Message: reason, Rule: rule})
+		return true
+	}
+
+	switch {
+	case b.refusesFed(iam.ImportUser, row.User.ID, old.Fed):
+		return true
+	case rec.Source != "" && old.ID.IsZero():
+		return refuse("", "id", deletedHereReason)
+	case (row.User.Superuser || old.Superuser) && !b.batch.Superusers:
+		return refuse("", "is_superuser", "only a superuser or the operator may import superusers"+superuserAdvice)
+	case b.whyOrganizationIsUnclear(row, rec) != "":
+		return refuse("", "organization", b.whyOrganizationIsUnclear(row, rec))
+	case b.hasPasskeyOfOtherUser(row):
+		return refuse(iam.RuleTaken, fieldFactors, "one of the passkeys belongs to another user in Keystone")
+	}
+
+	if _, taken := b.tx.ClientByClientID(row.User.ID.String()); taken && old.ID.IsZero() {
+		// A token's subject must not be able to mean both a client and a user.
+		return refuse("", "id", "this user's id is the same as the client_id of an existing client. They must differ, "+
+			"or tokens for the two would have the same subject")
+	}
+	return false
+}
+
+// refuseUser refuses a row, which still takes access away.
+func (b *importing) refuseUser(row ImportedUser, why iam.FieldError) {
+	b.takeRestOfUser(row)
+	b.disableRefusedUser(row)
+	b.refuseByRule(iam.ImportUser, row.User.ID, why.Rule, why.Field, why.Message)
 }
 
 // makeRoomForUser checks a merged user against the other rows; see settleNames. If nothing refuses the user, it creates
@@ -182,9 +144,9 @@ func (b *importing) makeRoomForUser(
 	return false, iam.FieldError{}, nil
 }
 
-// leavesUserAsIs tells whether a row whose parts have not changed also has nothing else to give to the stored user.
+// leavesUserAsIs tells whether a row whose fields have not changed also has nothing else to give to the stored user.
 func (b *importing) leavesUserAsIs(row ImportedUser, old iam.User, rec iam.Imported) bool {
-	if !b.sameBelongings(row, rec) || !b.sameNamedFields(&row, rec) || !b.sameAccess(row, rec) {
+	if !b.sameBelongings(row, rec) || !b.sameAccess(row, rec) {
 		return false
 	}
 
@@ -236,102 +198,6 @@ func (b *importing) takeBelongings(old, u iam.User, row ImportedUser, rec *iam.I
 
 	b.auditUser(old, u)
 	return outcome
-}
-
-// merged returns the stored user, updated with the parts that the source has changed. Fields that imports do not know
-// stay unchanged.
-func (b *importing) merged(row ImportedUser, old iam.User, exists bool, p *columnGroups, rec *iam.Imported) iam.User {
-	u := row.User
-	changed := func(part int) bool {
-		if part == userExtension {
-			return p.optionalChanged(userExtension, rec.Marks, old.Extended())
-		}
-		return !exists || p.changed(rec.Marks, part)
-	}
-
-	roles, all := b.rolesNamed(row.Roles)
-	u.Roles, u.Seen = roles, old.Seen
-	if !exists {
-		b.firstPassword(&u, rec)
-	} else {
-		source := u
-		b.alignPasswordDate(&old, row, rec)
-		u = b.changedUser(old, source, changed)
-		b.extendBesideLocale(&u, source, rec.Marks)
-		b.addFirstAttributes(&u, source, rec.Marks)
-
-		if b.outlivesSource(old, row, *rec) {
-			takeUnsupportedHash(&u, source)
-		} else if !row.hasNoPassword() ||
-			b.m.Version.Predates(iam.ImportsFollowAccess) { // otherwise see removePassword
-			b.password(&u, source, old, changed(userPassword), rec)
-		}
-	}
-
-	b.followExternalID(&u, old, row.User.ExternalID, rec)
-	if b.hasPartialFields() {
-		b.followPartialFields(&u, old.Profile, row.User.Profile, rec)
-	} else {
-		b.takeNamedFields(&u, old.Profile, &row, rec)
-	}
-
-	if !all && changed(userRoles) {
-		p.forget(userRoles) // the role may be there when the row comes again
-	}
-	if u.CreatedAt == 0 {
-		u.CreatedAt = b.m.At
-	}
-	if u.UpdatedAt == 0 {
-		u.UpdatedAt = b.m.At
-	}
-	return u
-}
-
-// optionalChanged reports whether the source has changed the last part, which only some rows have. If no earlier import
-// has marked that part, a value that was set here stays.
-func (p *columnGroups) optionalChanged(part int, was []byte, setHere bool) bool {
-	from := part * markBytes
-	switch {
-	case len(p.marks) <= from:
-		return false
-	case len(was) <= from:
-		return !setHere
-	}
-	return !bytes.Equal(was[from:], p.marks[from:])
-}
-
-// changedUser copies the parts that the source has changed into the stored user u, except for the password.
-func (b *importing) changedUser(u, source iam.User, changed func(part int) bool) iam.User {
-	if changed(userName) {
-		u.Username = source.Username
-	}
-
-	b.takeAddress(&u, source, changed(userEmail), changed(userVerified))
-	if changed(userProfile) {
-		u.FirstName, u.LastName, u.DisplayName, u.Bio = source.FirstName, source.LastName, source.DisplayName, source.Bio
-	}
-	if changed(userExtension) {
-		u.Profile = u.WithExtension(source.Profile)
-	}
-	if changed(userActive) {
-		u.Active = source.Active
-	}
-	if changed(userSuper) {
-		u.Superuser = source.Superuser
-	}
-
-	if changed(userRoles) {
-		u.Roles = source.Roles
-	} else {
-		b.pending = nil // unknown roles were already reported when they first arrived
-	}
-
-	u.ExternalID = cmp.Or(source.ExternalID, u.ExternalID)
-	u.CreatedAt = cmp.Or(source.CreatedAt, u.CreatedAt)
-	u.LockedUntil = max(u.LockedUntil, source.LockedUntil)
-	u.LastLogin = max(u.LastLogin, source.LastLogin)
-	u.UpdatedAt = max(u.UpdatedAt, source.UpdatedAt)
-	return u
 }
 
 // firstPassword clears a new user's password history, and dates the password if the source has not.

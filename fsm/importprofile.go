@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -28,55 +27,15 @@ func (b *importing) takeAddress(u *iam.User, source iam.User, addressChanged, ve
 	}
 }
 
-// rememberVerifiedAddress records which verified address a refused row has removed. The address's digest takes the place of the verified
-// flag's mark, until a row is valid or brings an address.
-func rememberVerifiedAddress(u, old iam.User, p *columnGroups, rec iam.Imported) {
-	switch {
-	case u.Email != "":
-	case old.Email == "":
-		p.marks = withMarksOf(p.marks, rec.Marks, userVerified)
-	case old.Verified:
-		mark := verifiedAddressMark(old.Email)
-		copy(p.marks[userVerified*markBytes:], mark[:])
-	}
-}
-
 // RemovedVerifiedAddress tells whether a refused row has removed this address from an imported user while it was verified.
 func RemovedVerifiedAddress(rec iam.Imported, address string) bool {
-	return markAt(rec.Marks, userVerified) == verifiedAddressMark(address)
+	return userMark(rec, "Verified") == verifiedAddressMark(address)
 }
 
 func verifiedAddressMark(address string) [markBytes]byte {
 	p := &columnGroups{}
 	p.add("verified", iam.Fold(address))
 	return markAt(p.marks, 0)
-}
-
-// extendBesideLocale takes the first phone number, locale or attributes that a source has for a user who has only a locale here.
-func (b *importing) extendBesideLocale(u *iam.User, source iam.User, marks []byte) {
-	rest := u.Profile
-	rest.Locale = ""
-	if len(marks) > userExtension*markBytes || rest.Extended() {
-		return
-	}
-	source.Locale = cmp.Or(source.Locale, u.Locale)
-	u.Profile = u.WithExtension(source.Profile)
-}
-
-// addFirstAttributes adds the first attributes that a source has for a user. The user's profile is otherwise left alone if it was
-// extended here, for example with a phone number, and a restriction such as a login shell would be lost. Attributes that were set here stay.
-func (b *importing) addFirstAttributes(u *iam.User, source iam.User, marks []byte) {
-	if len(marks) > userExtension*markBytes || len(source.Attributes) == 0 {
-		return
-	}
-
-	both := iam.Profile{Attributes: iam.MergeAttributes(source.Attributes, u.Attributes)}
-	if len(both.CheckExtension()) > 0 {
-		b.note("attributes", "were left out, because the user would have too many")
-		return
-	}
-
-	u.Attributes = both.Attributes
 }
 
 // samePosix tells whether the source says nothing new about an identity.

@@ -10,13 +10,8 @@ import (
 
 // A refused row must not hide that its source has taken access away.
 
-// The positions, in userDetails and clientDetails, of the details that can conflict with other rows or give access.
+// The positions, in clientDetails, of the details that can conflict with other rows or give access.
 const (
-	userConfirmDetail          = 1
-	userDirectoryNameDetail    = 2
-	userHoldDetail             = 4
-	userMustChangeDetail       = 6
-	userExpiryDetail           = 7
 	clientRegistrantDetail     = 2
 	clientPreviousSecretDetail = 4
 	clientHoldDetail           = 5
@@ -70,7 +65,7 @@ func (p *columnGroups) withoutAdditions(part int, wanted, had []iam.ID) (kept []
 	return kept
 }
 
-// withheldClientParts is withheldUserParts for a client.
+// withheldClientParts lists the parts of a refused client that count as unchanged.
 func withheldClientParts(c iam.Client) []int {
 	parts := []int{clientName}
 	if c.Active {
@@ -80,25 +75,6 @@ func withheldClientParts(c iam.Client) []int {
 		parts = append(parts, clientTrusted)
 	}
 	return parts
-}
-
-// withholdMemberships undoes the roles, groups and later end times that a refused row has given. They count as changes
-// at the row's next import.
-func withholdMemberships(u *iam.User, old iam.User, p *columnGroups, details []byte, rec *iam.Imported) {
-	if lacks(old.Roles, u.Roles) {
-		p.forget(userRoles)
-	}
-	if lacks(old.Groups, u.Groups) && len(details) > 0 {
-		details[userGroupsDetail*markBytes+1] ^= 0xff // joinGroups may have inverted the first byte
-	}
-
-	*u = u.WithoutMemberships(func(id iam.ID) bool { return !old.IsMember(id) })
-	for _, was := range old.Memberships {
-		if is, _ := u.RecordedTerms(was.ID); u.IsMember(was.ID) && iam.EndsLater(is.Until, was.Until) {
-			*u = u.WithTerms(was)
-			rec.Memberships = append(slices.DeleteFunc(rec.Memberships, func(t iam.MembershipTerms) bool { return t.ID == was.ID }), was)
-		}
-	}
 }
 
 // changedReferences lists the details of a client that name roles or groups, and that the source has changed.
@@ -194,7 +170,8 @@ func (b *importing) disableBlockedUser(account BlockedAccount) {
 		rec.Unreadable = false
 		b.remember(rec)
 	case !account.Disabled && old.Active && !u.Active:
-		rec.Unreadable, rec.Marks = true, withMarksOf(rec.Marks, nil, userActive)
+		rec.Unreadable = true
+		setUserMark(&rec, "Active", iam.Mark{})
 		b.remember(rec)
 		b.noteBlocked(account.ImportedKey)
 	}

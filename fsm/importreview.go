@@ -71,18 +71,6 @@ func noteEndedByMoves(tx *store.Tx, m Meta, before *store.Reader, value any) {
 	}
 }
 
-// HadHash tells whether the source had this password hash at the user's last import.
-func HadHash(rec iam.Imported, hash string) bool { return isMarkOfHash(rec.Marks, userPassword, hash) }
-
-// HadRestrictions tells whether the source had an expiry date, and demanded a new password, at the user's last import.
-func HadRestrictions(rec iam.Imported) (expiry, mustChange bool) {
-	var unset [markBytes]byte
-	return markAt(rec.Details, userExpiryDetail) != unset, markAt(rec.Details, userMustChangeDetail) != unset
-}
-
-// HadExtension tells whether the source has ever had a phone number, a locale or attributes for the user.
-func HadExtension(rec iam.Imported) bool { return len(rec.Marks) > userExtension*markBytes }
-
 // IsRenamed reports whether iam.ConflictRename can turn the source's username, email address or client_id into the
 // local name here.
 func IsRenamed(field, theirs, here string, id iam.ID) bool {
@@ -94,13 +82,6 @@ func IsRenamed(field, theirs, here string, id iam.ID) bool {
 		return iam.CheckEmail(theirs) == nil && otherEmail(theirs, id, isOther) != ""
 	}
 	return slices.ContainsFunc(suffixes(id), func(end string) bool { return clientIDWith(theirs, end) == here })
-}
-
-// HadRoles tells whether the source had these roles at the user's last import.
-func HadRoles(rec iam.Imported, roles []string) bool {
-	p := &columnGroups{}
-	p.add(roles...)
-	return markAt(p.marks, 0) == markAt(rec.Marks, userRoles)
 }
 
 // accessBefore holds the existing rows that a batch names, so that a dry run can tell who would gain or lose access.

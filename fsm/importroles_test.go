@@ -254,9 +254,11 @@ func TestImportValidates(t *testing.T) {
 // imported it.
 func TestImportWithMoreParts(t *testing.T) {
 	m := peopled(t)
+	m.atVersion(OldestVersion)
 	s := importInto(m)
 	cat := theirs(3, "cat", "h", "user")
 	s.want("+1 ~0 =0 -0 !0", people(cat))
+	m.atVersion(version)
 	m.do(&LockDownUser{ID: id('u', 3)})
 
 	if _, err := m.store.Update(func(tx *store.Tx) error { // as if the last part had not been known

@@ -28,7 +28,7 @@ func (b *importing) hasSuccessor(key ImportedKey) bool {
 // deleted meanwhile.
 func (b *importing) resetRolesOfMissingUser(user iam.ID) {
 	if rec, known := b.known(iam.ImportUser, user); known && rec.AwaitsDeletion {
-		rec.Marks = withMarksOf(rec.Marks, nil, userRoles)
+		setUserMark(&rec, "Roles", iam.Mark{})
 		b.remember(rec)
 	}
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -14,27 +15,6 @@ import (
 type fieldsOfParts [][]string
 
 var (
-	// A password is left out, because its dates say which side has changed it.
-	fieldsOfUserParts = fieldsOfParts{
-		userName:     {"username"},
-		userEmail:    {"email"},
-		userProfile:  {"first_name", "last_name", "display_name", "bio"},
-		userActive:   {"is_active"},
-		userVerified: {"is_verified"},
-		userSuper:    {"is_superuser"},
-		userRoles:    {"roles"},
-		userRest:     {"locked_until"},
-	}
-	fieldsOfUserDetails = fieldsOfParts{
-		userConfirmDetail:       {"must_confirm", "confirmed_apart"},
-		userDirectoryNameDetail: {"directory_name"},
-		userHoldDetail:          {"hold"},
-		userGroupsDetail:        {"groups"},
-		userMustChangeDetail:    {"must_change_password"},
-		userExpiryDetail:        {"expires_at"},
-		userOutsiderDetail:      {"is_outsider"},
-	}
-	fieldsOfExtension   = []string{"phone", "phone_verified", "locale", "attributes"}
 	fieldsOfClientParts = fieldsOfParts{
 		clientSecret:  {"client_secret_hash"},
 		clientActive:  {"is_active"},
@@ -66,34 +46,68 @@ func (f fieldsOfParts) unchanged(now, was []byte) (fields []string) {
 	return fields
 }
 
-// UnchangedFields returns the fields that are as at the last import. named are those of the profile that a mapping names.
-func (row ImportedUser) UnchangedFields(rec iam.Imported, named []string) []string {
-	fields := fieldsOfUserParts.unchanged(partsOfUser(row).marks, rec.Marks)
-
-	row.User.Groups = groupStandIns(row.Groups)
-	fields = append(fields, fieldsOfUserDetails.unchanged(marksOfUserDetails(&row.User), rec.Details)...)
-
-	if row.Organization != nil && !row.movesSince(rec) {
-		fields = append(fields, "organization")
-	}
-	if row.Administers == rec.Administers {
-		fields = append(fields, "administers_organization")
-	}
-	if row.hasSameExtension(rec, named) {
-		fields = append(fields, fieldsOfExtension...)
-	}
-	return fields
+// namesInExports are the names of the fields that the API of users lacks, or calls otherwise. A password has none,
+// because its dates say which side has changed it.
+var namesInExports = map[string]string{
+	"DirectoryName":   "directory_name",
+	"OwningDirectory": "owning_directory",
+	"Hold":            "hold",
+	"MustConfirm":     "must_confirm",
+	"ConfirmedApart":  "confirmed_apart",
+	"LockedUntil":     "locked_until",
 }
 
-func (row ImportedUser) hasSameExtension(rec iam.Imported, named []string) bool {
-	switch {
-	case len(named) > 0:
-		isChanged := func(name string) bool { return !fieldMarks(rec.FieldMarks).isUnchanged(name, row.User.Profile) }
-		return !slices.ContainsFunc(named, isChanged)
-	case HadExtension(rec):
-		return markAt(rec.Marks, userExtension) == iam.MarkOfText(extensionText(row.User.Profile))
+// UnchangedFields returns the fields that are as at the last import. named are those of the profile that a mapping names.
+func (row ImportedUser) UnchangedFields(rec iam.Imported, named []string) (unchanged []string) {
+	if rec.Source == "" {
+		return nil
 	}
-	return !row.User.Extended()
+
+	source := sourceWithEverything
+	if named != nil {
+		source = (&ImportBatch{NamesFields: true, ProfileFields: named}).sourceOfUsers()
+	}
+
+	rec = convertedUserRecord(rec, source, row, iam.Profile{})
+	fields := source.fields(row.User.Profile, iam.Profile{})
+	changed := markUser(&rec, fields, row)
+
+	for _, f := range fields {
+		name := cmp.Or(namesInExports[f.Go], f.Name)
+		isChanged := changed.has(f.Go) || (name == "attributes" && slices.ContainsFunc(changed, isAttribute))
+		if name != "" && !isChanged {
+			unchanged = append(unchanged, name)
+		}
+	}
+
+	if row.Organization != nil && !row.movesSince(rec) {
+		unchanged = append(unchanged, "organization")
+	}
+	if row.Administers == rec.Administers {
+		unchanged = append(unchanged, "administers_organization")
+	}
+	return unchanged
+}
+
+var sourceWithEverything = new(ImportBatch).sourceOfUsers()
+
+// WasDisabledAtSource tells whether a user's row was disabled at its last import.
+func WasDisabledAtSource(rec iam.Imported) bool { return userMark(rec, "Active") == iam.NoValue }
+
+// HadHash tells whether the source had this password hash at the user's last import.
+func HadHash(rec iam.Imported, hash string) bool {
+	return userMark(rec, "PasswordHash") == markOfHash(hash)
+}
+
+// HadRestrictions tells whether the source had an expiry date, and demanded a new password, at the user's last import.
+func HadRestrictions(rec iam.Imported) (expiry, mustChange bool) {
+	rec = convertedUserRecord(rec, sourceWithEverything, ImportedUser{}, iam.Profile{})
+	return rec.Mark("ExpiresAt") != iam.NoValue, rec.Mark("MustChangePassword") != iam.NoValue
+}
+
+// HadRoles tells whether the source had these roles at the user's last import.
+func HadRoles(rec iam.Imported, roles []string) bool {
+	return slices.Contains(ImportedUser{Roles: roles}.UnchangedFields(rec, nil), "roles")
 }
 
 // UnchangedFields returns the fields that are as at the last import.

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -208,8 +207,7 @@ func (b *importing) disableRefusedUser(row ImportedUser) {
 
 	rec, known := b.tx.Imported(iam.ImportUser, row.User.ID)
 	old, _ := b.tx.User(row.User.ID)
-	theirs := markAt(partsOfUser(row).marks, userActive)
-	if !known || rec.Source != b.batch.Source || !old.Active || theirs == markAt(rec.Marks, userActive) {
+	if !known || rec.Source != b.batch.Source || !old.Active || WasDisabledAtSource(rec) {
 		return
 	}
 
@@ -220,7 +218,6 @@ func (b *importing) disableRefusedUser(row ImportedUser) {
 	}
 
 	b.putUser(old, u)
-	rec.Marks = slices.Clone(rec.Marks)
-	copy(rec.Marks[min(len(rec.Marks), userActive*markBytes):], theirs[:]) // so that the source can enable the user again
+	setUserMark(&rec, "Active", iam.NoValue) // so that the source can enable the user again
 	b.remember(rec)
 }

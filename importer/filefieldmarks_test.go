@@ -154,3 +154,24 @@ func TestNullInAJSONFile(t *testing.T) {
 		t.Errorf("after null, the roles are %q", roles)
 	}
 }
+
+func TestColumnThatReturnsUnchangedKeepsEdits(t *testing.T) {
+	const whole = "username,email,roles,groups\nbob,bob@old.example,ops,Deck\ncem,cem@old.example,cook,Galley"
+
+	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a.importText(whole)
+
+	operator := a.node.Operator()
+	must := func(_ any, err error) { t.Helper(); a.check(err) }
+	must(operator.SetRoles(t.Context(), "bob", []string{"cook"}))
+	must(operator.ChangeMembers(t.Context(), "Galley", api.MembersRequest{Add: []string{"bob"}}))
+	must(operator.UpdateUser(t.Context(), "bob", api.UpdateUserRequest{Email: new("bob@new.example")}))
+
+	a.importText("username,last_name\nbob,Hill")
+	a.importText(whole)
+
+	bob := a.user("bob")
+	if bob.Email != "bob@new.example" || slices.Contains(bob.Roles, "ops") || len(bob.Groups) != 2 || bob.LastName != "Hill" {
+		t.Errorf("bob is %+v", bob)
+	}
+}

@@ -31,7 +31,7 @@ func TestNamedFieldStaysUntilItChangesAtTheSource(t *testing.T) {
 	}
 }
 
-func TestRowWithoutProfileKeepsNamedFields(t *testing.T) {
+func TestRowWithoutProfileFieldsHasThemAll(t *testing.T) {
 	a := newApplication(t, staffColumns)
 	row := api.ImportUser{ID: iam.NewID().String(), Username: "cid", Email: "cid@old.example", Active: true}
 	cursor := ""
@@ -53,18 +53,11 @@ func TestRowWithoutProfileKeepsNamedFields(t *testing.T) {
 	send([]string{"locale", "attributes.department"}, filled)
 	a.setHere("cid", iam.ShellAttribute, "/sbin/nologin")
 
-	// The importer of 0.9.0 sends such a row.
-	send(nil, api.ProfileChange{})
+	send([]string{}, api.ProfileChange{})
 	a.expectProfile("cid", "de map[department:Sales loginShell:/sbin/nologin]")
 
-	// An export replaces the whole extension. In 0.9.0, its rows leave out the empty fields.
-	send(nil, filled)
 	send(nil, api.ProfileChange{})
-	a.expectProfile("cid", "map[]")
-
-	send([]string{"locale", "attributes.department"}, filled)
-	send(nil, api.ProfileChange{Attributes: &map[string]string{}})
-	a.expectProfile("cid", "map[]")
+	a.expectProfile("cid", "map[loginShell:/sbin/nologin]")
 }
 
 func TestDryRunOfNewlyNamedFields(t *testing.T) {
@@ -83,12 +76,31 @@ func TestDryRunOfNewlyNamedFields(t *testing.T) {
 		report, err := a.open().Import(t.Context(), o)
 		a.check(err)
 
-		if users := counts(report, "user"); users.Updated != 2 || users.Unchanged != 0 {
+		if users := counts(report, "user"); users.Updated != 1 || users.Unchanged != 1 {
 			t.Errorf("with DryRun %t, the report has %+v", o.DryRun, users)
 		}
 	}
 
 	a.expectProfile("ann", "map[department:Sales loginShell:/sbin/nologin]")
-	a.expectProfile("bob", "map[loginShell:/sbin/nologin]")
+	a.expectProfile("bob", "map[department:Unknown loginShell:/sbin/nologin]")
 	a.expectSame(true, "after the import")
+}
+
+func TestDatabaseChangesANameAndNotTheBio(t *testing.T) {
+	a := newApplication(t, "ALTER TABLE users ADD last_name text DEFAULT 'Hill', ADD bio text DEFAULT 'Sells'")
+	a.mapColumns("{}")
+	a.importAll()
+
+	own := api.UpdateUserRequest{ProfileChange: api.ProfileChange{Bio: new("Sails")}}
+	_, err := a.node.Operator().UpdateUser(t.Context(), "ann", own)
+	a.check(err)
+
+	testimport.Execute(t, a.url, "UPDATE users SET last_name = 'Dale'")
+	a.expectSame(false, "before the import")
+	a.importAll()
+	a.expectSame(true, "after the import")
+
+	if ann := a.user("ann"); ann.LastName != "Dale" || ann.Bio != "Sails" {
+		t.Errorf("ann has the name %q and the bio %q", ann.LastName, ann.Bio)
+	}
 }

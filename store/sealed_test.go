@@ -29,7 +29,7 @@ var notUnderDataKey = map[string]string{
 	"it is a public key or a signature": `Workload.Keys SignIn.Keys SAML.Certificates Key.Public AuditCheckpoint.Key AuditCheckpoint.Signature Factor.PublicKey
 		SAMLSource.Certificates SAMLKey.Certificate Site.ReportKey FeedKey.Public FeedKey.Endorsement Center.FeedKey SiteKeys.ReportKey
 		FedPasskey.PublicKey SSHKey.PublicKey Authority.Certificate Authority.Earlier AppCertificate.Certificate SSHAuthority.PublicKey SSHAuthority.Replaced`,
-	"it opens nothing": `User.SignInAddresses Client.Passwords Imported.Marks Imported.Details Imported.FieldMarks Imported.ExternalIDMark Imported.OrganizationMark ACMEItem.Key Sweep.After Factor.Credential Factor.Model
+	"it opens nothing": `User.SignInAddresses Client.Passwords Imported.Marks Imported.Details Imported.Fields Imported.FieldMarks Imported.ExternalIDMark Imported.OrganizationMark ACMEItem.Key Sweep.After Factor.Credential Factor.Model
 		Look.Logo Provider.AppleKey FeedHead.List FeedChange.Digest FedPasskey.Credential FedRow.Digest`,
 }
 

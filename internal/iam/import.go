@@ -90,7 +90,7 @@ func (i Import) RecentlySuspended(now Time) int {
 	return i.Suspended
 }
 
-// Imported records the state of a row at its source when it was last imported. Parts that have not changed at the
+// Imported records the state of a row at its source when it was last imported. Fields that have not changed at the
 // source are not written again, so local changes stay. The source may delete only the rows that it has created.
 type Imported struct {
 	Kind    ImportKind `cbor:"1,keyasint"`
@@ -148,9 +148,11 @@ type Imported struct {
 	AwaitsSince Time `cbor:"205,keyasint,omitempty"`
 	// LeftFactor says that the user is known to have had a second factor at the source, which was not imported.
 	LeftFactor bool `cbor:"1271,keyasint,omitempty"`
-	// FieldMarks has marks of the name and the value of each field of the profile that the source has named.
+	// Fields has a mark for each field of a user or client, and FieldMarks for each attribute; see [Imported.Mark].
+	// Without Fields, the record has Marks and Details, and FieldMarks may have other fields of the profile.
+	Fields     []byte `cbor:"13,keyasint,omitempty"`
 	FieldMarks []byte `cbor:"2250,keyasint,omitempty"`
-	// ExternalIDMark is the mark of the external ID that the source last gave a user, from command version 11 on.
+	// ExternalIDMark is the mark of the external ID in a record of command version 11.
 	ExternalIDMark []byte `cbor:"260,keyasint,omitempty"`
 	// DisabledBy are the columns in which files have disabled a user, from command version 11 on.
 	DisabledBy []string `cbor:"440,keyasint,omitempty"`

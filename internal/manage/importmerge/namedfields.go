@@ -32,8 +32,18 @@ func keepValidFields(rows []api.ImportUser, fields []string) (notes []api.Import
 	return notes
 }
 
-// nameFields tells the state machine which fields of a profile the source has.
-func (in *incomingBatch) nameFields(r api.ImportRequest) {
+// omittable are the fields outside the profile that keep their marks while a partial source lacks them. Otherwise the
+// return of their column would undo an edit that was made in Keystone.
+var omittable = []string{
+	"username", "email", "is_active", "phone_verified", "must_change_password", "expires_at", "roles", "groups",
+}
+
+// nameFields tells the state machine which fields of users the source has.
+func (in *incomingBatch) nameFields(r api.ImportRequest, version iam.CommandVersion) {
+	if r.Partial != nil && version.Has(iam.SixImportRules) {
+		in.batch.Omitted = iam.Without(omittable, r.Partial.Fields)
+	}
+
 	in.batch.NamesFields = r.ProfileFields != nil
 	in.batch.ProfileFields = r.ProfileFields
 	in.batch.PartialFields = profileFieldsOf(r.Partial)
@@ -52,7 +62,7 @@ func profileFieldsOf(partial *api.ImportPartial) []string {
 		return !iam.IsProfileText(field) && !iam.IsProfileField(field)
 	})
 
-	// With this field, which nobody has, users still get marks. They show later that a column is new.
+	// This field, which nobody has, shows that the source is partial.
 	if len(fields) == 0 {
 		return []string{iam.AttributePrefix}
 	}

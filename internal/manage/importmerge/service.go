@@ -66,7 +66,7 @@ func (s Service) Import(
 	in.notes = append(in.notes, unreadable...)
 	in.batch.Blocked = append(blocked, settled.disabled...)
 	in.addRefusedUsers(r.RefusedUsers)
-	in.nameFields(r)
+	in.nameFields(r, s.State.CommandVersion())
 
 	if err := s.checkKeysAreImported(in); err != nil {
 		return answer, 0, err

@@ -25,6 +25,7 @@ func TestPromises(t *testing.T) {
 			d := recordedData{r, withClock, decode[facts](t, readFile(t, fixture(r, "facts.json.gz")))}
 			tests := map[string]func(*testing.T){
 				"folder": d.testFolder, "log": d.testLog, "recover": d.testRecover, "backup": d.testBackup, "export": d.testExport,
+				"import again": d.testImportAgain, "export again": d.testExportAgain,
 			}
 			if r == release.Last() {
 				tests["exact log"] = d.testExactLog

@@ -101,15 +101,19 @@ func (d recordedData) testBackup(t *testing.T) {
 	n.refuse("POST /api/v1/auth/refresh", `{"refresh_token":"`+d.Refresh+`"}`)
 }
 
-// testExport imports the export into a new cluster, and has the upgraded cluster bring it up to date.
-func (d recordedData) testExport(t *testing.T) {
-	database := testpostgres.Database(t)
+func (d recordedData) loadExport(t *testing.T) (database string) {
+	database = testpostgres.Database(t)
 	db, err := pgx.Connect(t.Context(), database)
 	check(t, err)
 	defer db.Close(t.Context())
 	_, err = db.Exec(t.Context(), string(readFile(t, fixture(d.release, "export.sql.gz"))))
 	check(t, err)
+	return database
+}
 
+// testExport imports the export into a new cluster, and has the upgraded cluster bring it up to date.
+func (d recordedData) testExport(t *testing.T) {
+	database := d.loadExport(t)
 	n := d.newNodeAsRecorded(t).start()
 	n.run("import", "--from", database)
 	d.checkCredentials(n)

@@ -1,0 +1,294 @@
+package fsm
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
+	"github.com/keystone-auth/keystone/store"
+)
+
+func importAt(t *testing.T, commandVersion uint64) *importer {
+	m := peopled(t)
+	m.atVersion(commandVersion)
+	return importInto(m)
+}
+
+// editUser changes a stored user without any consequence.
+func (s *importer) editUser(id iam.ID, edit func(*iam.User)) {
+	s.write(func(tx *store.Tx, _ Meta) {
+		u, _ := tx.User(id)
+		edit(&u)
+		tx.PutUser(u)
+	})
+}
+
+func attributeEdit(name string) func(*iam.User, int) {
+	return func(u *iam.User, n int) {
+		u.Attributes = iam.MergeAttributes(u.Attributes, map[string]string{name: fmt.Sprint(n)})
+	}
+}
+
+// userEdits give a field its nth value.
+var userEdits = map[string]func(u *iam.User, n int){
+	"username":        func(u *iam.User, n int) { u.Username = fmt.Sprint("cat", n) },
+	"email":           func(u *iam.User, n int) { u.Email = fmt.Sprint("cat", n, "@old.example") },
+	"first_name":      func(u *iam.User, n int) { u.FirstName = fmt.Sprint(n) },
+	"last_name":       func(u *iam.User, n int) { u.LastName = fmt.Sprint(n) },
+	"display_name":    func(u *iam.User, n int) { u.DisplayName = fmt.Sprint(n) },
+	"bio":             func(u *iam.User, n int) { u.Bio = fmt.Sprint(n) },
+	"phone":           func(u *iam.User, n int) { u.Phone = fmt.Sprint("+493012345", n) },
+	"locale":          func(u *iam.User, n int) { u.Locale = []string{"de", "fr", "it"}[n] },
+	"attributes":      attributeEdit("desk"),
+	"attributes 2":    attributeEdit("tier"),
+	"external_id":     func(u *iam.User, n int) { u.ExternalID = fmt.Sprint(n) },
+	"expires_at":      func(u *iam.User, n int) { u.ExpiresAt = epoch + 1e13 + iam.Time(n) },
+	"confirmed_apart": func(u *iam.User, n int) { u.ConfirmedApart = epoch - 1e9 + iam.Time(n) },
+	"directory_name":  func(u *iam.User, n int) { u.DirectoryName = fmt.Sprint("cat", n) },
+}
+
+func TestSourceChangesOnlyTheFieldThatItChanges(t *testing.T) {
+	for _, firstVersion := range []uint64{OldestVersion, version} {
+		for _, name := range slices.Sorted(maps.Keys(userEdits)) {
+			s, row := importAt(t, firstVersion), theirs(3, "cat", "h")
+			editAll := func(u *iam.User, n int) {
+				for _, edit := range userEdits {
+					edit(u, n)
+				}
+			}
+
+			editAll(&row.User, 0)
+			s.bring(people(row))
+			s.editUser(row.User.ID, func(u *iam.User) { editAll(u, 1) })
+			want := s.userOf(row.User.ID)
+
+			s.atVersion(version)
+			s.want("+0 ~0 =1 -0 !0", people(row))
+
+			userEdits[name](&row.User, 2)
+			userEdits[name](&want, 2)
+			s.view(func(r *store.Reader) {
+				rec, _ := r.Imported(iam.ImportUser, row.User.ID)
+				unchanged := row.UnchangedFields(rec, nil)
+				for other := range userEdits {
+					isChanged := strings.Fields(other)[0] == strings.Fields(name)[0]
+					if slices.Contains(unchanged, strings.Fields(other)[0]) == isChanged {
+						t.Errorf("after a change of %s, these are unchanged: %q", name, unchanged)
+					}
+				}
+			})
+
+			s.want("+0 ~1 =0 -0 !0", people(row))
+			got := s.userOf(row.User.ID)
+			want.Version = got.Version
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("%s, first imported by version %d: %s", name, firstVersion, diff)
+			}
+		}
+	}
+}
+
+func TestChangedRowConvertsItsRecord(t *testing.T) {
+	s, row := importAt(t, OldestVersion), theirs(3, "cat", "h")
+	row.User.LastName, row.User.Locale = "Hill", "de"
+	dan := with(theirs(4, "dan", "h"), func(u *iam.User) { u.FirstName = "Dan" })
+	s.bring(people(row, dan))
+	s.atVersion(version)
+
+	edit := func(u *iam.User) { u.Bio, u.Locale = "here", "fr" }
+	s.editUser(row.User.ID, edit)
+
+	// A refused row with other texts must not make the usual row look changed.
+	s.bring(people(with(row, func(u *iam.User) { u.Username, u.LastName = "dan", "Other" })))
+
+	for _, step := range []struct{ lastName, want string }{
+		{"Hill", "Hill here fr"},
+		{"Dale", "Dale here fr"},
+	} {
+		row.User.LastName = step.lastName
+		s.bring(people(row))
+		if u := s.userOf(row.User.ID); u.LastName+" "+u.Bio+" "+u.Locale != step.want {
+			t.Errorf("got %+v, want %s", u.Profile, step.want)
+		}
+	}
+
+	// An old mark can't tell which of its fields has changed, so the source gives them all, once.
+	for _, step := range []struct{ lastName, want string }{{"Hill", "Hill  fr"}, {"Dale", "Dale here fr"}} {
+		s.editUser(dan.User.ID, edit)
+		dan.User.LastName = step.lastName
+		s.bring(people(dan))
+		if u := s.userOf(dan.User.ID); u.LastName+" "+u.Bio+" "+u.Locale != step.want {
+			t.Errorf("got %+v, want %s", u.Profile, step.want)
+		}
+	}
+}
+
+func TestAttributeThatBothSidesRemovedCanReturn(t *testing.T) {
+	s, row := importAt(t, version), theirs(3, "cat", "h")
+	withDesk := with(row, func(u *iam.User) { u.Attributes = map[string]string{"desk": "7"} })
+
+	s.bring(people(withDesk))
+	s.view(func(r *store.Reader) {
+		if rec, _ := r.Imported(iam.ImportUser, row.User.ID); rec.Brought("attributes.desk", "7") {
+			t.Error("the attribute of an export counts as the source's own")
+		}
+	})
+
+	s.editUser(row.User.ID, func(u *iam.User) { u.Attributes = nil })
+	s.bring(people(row))
+	s.bring(people(withDesk))
+
+	if u := s.userOf(row.User.ID); u.Attributes["desk"] != "7" {
+		t.Errorf("the attributes are %v", u.Attributes)
+	}
+}
+
+func TestFieldsHaveMarksOfTheirOwn(t *testing.T) {
+	check := func(names []string) {
+		var rec iam.Imported
+		for _, name := range append(names, timesField) {
+			if rec.Mark(name) != iam.NoValue {
+				t.Errorf("the mark of %s has the key of another field: rename the new one", name)
+			}
+			rec.SetMark(name, iam.Mark{})
+		}
+	}
+
+	check(goNamesOf(iam.UserFields))
+	check(goNamesOf(iam.ClientFields))
+}
+
+func goNamesOf[R any](fields iam.Fields[R]) (names []string) {
+	for i := range fields {
+		names = append(names, fields[i].Go)
+	}
+	return names
+}
+
+func TestRecordOfAUserStaysSmall(t *testing.T) {
+	row := theirs(3, "cat", "h", "user")
+	row.User.FirstName, row.User.LastName, row.User.ExternalID = "Cat", "Hill", "48213"
+
+	for name, batch := range map[string]ImportBatch{
+		"database": {NamesFields: true},
+		"file":     {PartialFields: []string{"first_name", "last_name"}},
+	} {
+		batch.Users = []ImportedUser{row}
+		sizeAt := func(commandVersion uint64) (size int) {
+			s := importAt(t, commandVersion)
+			s.bring(batch)
+			s.view(func(r *store.Reader) {
+				rec, _ := r.Imported(iam.ImportUser, row.User.ID)
+				size = len(store.Encode(&rec))
+			})
+			return size
+		}
+
+		before, now := sizeAt(OldestVersion), sizeAt(version)
+		t.Logf("%s: %d bytes, and %d before", name, now, before)
+		if now > 150 {
+			t.Errorf("the record of a row from a %s has %d bytes", name, now)
+		}
+	}
+}
+
+// TestRecordedImportsChangeNobodyAgain sends each recorded batch once more at the end of its log. If the previous rules
+// change no user and no client, today's must not, neither when they convert the records nor afterwards.
+func TestRecordedImportsChangeNobodyAgain(t *testing.T) {
+	need.FullRun(t, "replays the logs of every release")
+	files, err := filepath.Glob("testdata/releases/*.gob.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	empty, compared := start(t), 0
+	for _, file := range files {
+		for _, log := range readRecording(t, file).Logs {
+			batches := importBatchesOf(log)
+			if len(batches) == 0 {
+				continue
+			}
+
+			_, _ = replayLog(empty.fsm, log, func(tx *store.Tx) { // some old logs end in an entry that is damaged
+				for i, batch := range batches {
+					if changesOfRepeat(tx, batch, OldestVersion) != "" {
+						continue
+					}
+
+					compared++
+					if diff := changesOfRepeat(tx, batch, version); diff != "" {
+						t.Errorf("%s, %s, batch %d: %s", file, log.Test, i, diff)
+					}
+				}
+			})
+		}
+	}
+
+	t.Logf("%d batches", compared)
+	if compared == 0 {
+		t.Error("no import is recorded")
+	}
+}
+
+// importBatchesOf returns the batches whose rows no later batch has brought again.
+func importBatchesOf(log recordedLog) (batches []*ImportBatch) {
+	isBrought := map[iam.ID]bool{}
+	for _, entry := range slices.Backward(log.Entries) {
+		_, cmd, _ := decode(entry.Data, Version())
+		batch, isImport := cmd.(*ImportBatch)
+		if !isImport || entry.Outcome.Refusal != "" {
+			continue
+		}
+
+		ids := accountsOf(batch)
+		if len(ids) > 0 && !slices.ContainsFunc(ids, func(id iam.ID) bool { return isBrought[id] }) {
+			batches = append(batches, batch)
+		}
+		for _, id := range ids {
+			isBrought[id] = true
+		}
+	}
+	return batches
+}
+
+func accountsOf(batch *ImportBatch) (ids []iam.ID) {
+	for i := range batch.Users {
+		ids = append(ids, batch.Users[i].User.ID)
+	}
+	for i := range batch.Clients {
+		ids = append(ids, batch.Clients[i].Client.ID)
+	}
+	return ids
+}
+
+// changesOfRepeat applies a batch twice, and takes that back.
+func changesOfRepeat(tx *store.Tx, batch *ImportBatch, rules iam.CommandVersion) (diff string) {
+	read := func() (rows []any) {
+		for _, id := range accountsOf(batch) {
+			u, _ := tx.User(id)
+			c, _ := tx.Client(id)
+			rows = append(rows, u, c)
+		}
+		return rows
+	}
+
+	_ = tx.Attempt(func() error {
+		before := read()
+		batch.Rehearsal, tx.Meta.Needs = true, uint64(rules)
+		for range 2 {
+			_, _ = batch.apply(tx, Meta{Index: tx.Meta.Index + 1, At: tx.Meta.Time, Version: rules}) // it may be refused now
+		}
+
+		diff = cmp.Diff(before, read())
+		return errors.ErrUnsupported
+	})
+	return diff
+}
