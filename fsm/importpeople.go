@@ -200,9 +200,8 @@ func (b *importing) takeBelongings(old, u iam.User, row ImportedUser, rec *iam.I
 	return outcome
 }
 
-// firstPassword clears a new user's password history, and dates the password if the source has not.
+// firstPassword dates a new user's password if the source has not.
 func (b *importing) firstPassword(u *iam.User, rec *iam.Imported) {
-	u.PreviousHashes = nil
 	if u.PasswordChangedAt == 0 {
 		u.PasswordChangedAt, rec.PasswordSet = b.m.At, b.m.At
 	}
