@@ -1,4 +1,4 @@
-import { MutationCache, QueryClient } from "@tanstack/react-query";
+import { focusManager, MutationCache, QueryClient } from "@tanstack/react-query";
 import createFetch, { type Middleware } from "openapi-fetch";
 import createQueries from "openapi-react-query";
 import { base } from "./base";
@@ -62,6 +62,21 @@ export const queries: QueryClient = new QueryClient({
 		mutations: { retry: (failures, error) => failures < 1 && refusal(error)?.error === "invalid_token" },
 	},
 });
+
+const longestRead = 3000; // milliseconds for which a change waits
+
+// withoutReads makes a change that may delete the row on the screen. No read of that row must arrive after it, so this waits for the
+// reads that are under way, and the screen starts no others meanwhile, as in a hidden tab.
+export async function withoutReads<T>(change: () => Promise<T>): Promise<T> {
+	focusManager.setFocused(false);
+	try {
+		const reads = queries.getQueryCache().findAll({ fetchStatus: "fetching" });
+		await Promise.race([Promise.allSettled(reads.map(({ promise }) => promise)), new Promise((resume) => setTimeout(resume, longestRead))]);
+		return await change();
+	} finally {
+		setTimeout(() => focusManager.setFocused(undefined)); // after the row's page has closed
+	}
+}
 
 // must returns the answer of a call, or throws the refusal.
 export async function must<T>(answer: Promise<{ data?: T; error?: unknown }>): Promise<T> {

@@ -1,3 +1,4 @@
+import { focusManager } from "@tanstack/react-query";
 import { useEffect } from "react";
 import { base } from "./base";
 import type { Schemas } from "./client";
@@ -31,7 +32,7 @@ export function useLive(allowed: boolean): void {
 			looking ??= setTimeout(() => {
 				looking = undefined;
 				paidUntil = Math.max(paidUntil, performance.now()) + period;
-				void queries.invalidateQueries({ refetchType: document.hidden ? "none" : "active", predicate: ({ queryKey }) => queryKey[0] !== "session" });
+				void queries.invalidateQueries({ refetchType: focusManager.isFocused() ? "active" : "none", predicate: ({ queryKey }) => queryKey[0] !== "session" });
 			}, delay);
 		};
 		const later = () => {

@@ -1,5 +1,6 @@
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useRef, useState } from "react";
+import { withoutReads } from "../api/client";
 import { PersonLoses, type Planned, WhoLoses } from "../api/loss";
 import type { Action } from "./action";
 import { Entered } from "./form";
@@ -53,7 +54,10 @@ export function Actions({ actions, menus = [], done }: { actions: (Action | fals
 	const { draft, watching } = useDraft(ownForm);
 	useEffect(draft.forget, [draft, label]);
 	const running = useMutation({
-		mutationFn: ({ action, form }: { action: Action; form: HTMLFormElement }) => action.run(new Entered(form)),
+		mutationFn: ({ action, form }: { action: Action; form: HTMLFormElement }) => {
+			const entered = new Entered(form);
+			return action.danger ? withoutReads(() => action.run(entered)) : action.run(entered);
+		},
 		onSuccess: () => done?.(),
 		onSettled: (_result, error, { action }) => {
 			draft.settle();
