@@ -325,3 +325,21 @@ func (s *stack) confirmWithPasskey(sent *outbox, name string, sameBrowser bool) 
 		s.t.Errorf("%s, in the same browser %v: %d passkeys are left", name, sameBrowser, len(left))
 	}
 }
+
+func TestResetPageSaysWhetherThePersonCanSignIn(t *testing.T) {
+	sent, mail := withMail(t)
+	s := newStack(t, mail)
+
+	for i, want := range []string{"You can sign in now", "Ask your administrator for help"} {
+		s.do(s.public, post("/users/password-reset/request", `{"email":"alice@example.com"}`))
+		token := sent.tokenTo(t, "Alice@example.com", resetSubject, i+1)
+		if i > 0 {
+			s.asOperator(post("/admin/users/alice/lock", ""))
+		}
+
+		form := url.Values{"token": {token}, "password": {newPassword + strings.Repeat("x", i)}}.Encode()
+		if a := s.do(s.public, call{method: "POST", path: "/reset-password", form: form}); !strings.Contains(a.body, want) {
+			t.Errorf("want %q, got %d %s", want, a.status, a.body)
+		}
+	}
+}

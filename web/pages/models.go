@@ -167,6 +167,7 @@ type Done struct {
 	Username string // of the account that was set up
 	Next     string // address of the sign-in page; "" = no link
 
+	KeptOut        bool // the person can't sign in yet
 	LostFactor     bool // the account that was set up has lost its second factors
 	NeedsSetupCode bool // for the next one
 }

@@ -467,12 +467,12 @@ func (p Done) body(t *texts) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-		case AccountSetUp:
+		default:
 			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 25, "<p>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = phrase(t.Setup.SignInAs, "username", p.Username).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = phrase(p.outlook(t), "username", p.Username).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -525,18 +525,20 @@ func (p Done) body(t *texts) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-		default:
-			templ_7745c5c3_Err = paragraph(t.Done.CanSignIn).Render(ctx, templ_7745c5c3_Buffer)
-			if templ_7745c5c3_Err != nil {
-				return templ_7745c5c3_Err
-			}
-			templ_7745c5c3_Err = link("done-login", p.Next, t.Done.SignIn).Render(ctx, templ_7745c5c3_Buffer)
-			if templ_7745c5c3_Err != nil {
-				return templ_7745c5c3_Err
-			}
 		}
 		return nil
 	})
+}
+
+// outlook says whether the person can sign in.
+func (p Done) outlook(t *texts) string {
+	switch {
+	case p.KeptOut:
+		return t.Done.KeptOut
+	case p.What == AccountSetUp:
+		return t.Setup.SignInAs
+	}
+	return t.Done.CanSignIn
 }
 
 // sent says what was sent by mail.

@@ -595,6 +595,7 @@ var samples = []sample{
 	}, "fault nav-activity"},
 	{"applications-none", Applications{}, "applications-none"},
 	{"account-unverified", Account{Person: lena, Now: now, Unverified: true, Verify: sent}, "unverified verify-send"},
+	{"reset-done-kept-out", Done{What: PasswordChanged, Username: "lena", KeptOut: true, Next: "/login"}, "done-login"},
 	{"reset-done", Done{What: PasswordChanged, Next: "/login"}, "done-login"},
 	{"registered", Done{What: Registered, Next: "/login"}, "done-login"},
 	{"registered-unconfirmed", Done{What: ConfirmationSent, Email: "lena.fischer@northwind.example"}, ""},

@@ -124,7 +124,7 @@ type texts struct {
 	}
 	Done struct {
 		Registered, CheckMail, ConfirmationSent, ResetRequested, EmailConfirmed, PasswordChanged string
-		CanSignIn, SignIn                                                                        string
+		CanSignIn, KeptOut, SignIn                                                               string
 	}
 	OnlyPasskeys struct {
 		Advice string

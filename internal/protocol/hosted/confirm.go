@@ -63,10 +63,7 @@ func (s *Site) VerifyEmail(ctx context.Context, q *Request) (*Reply, error) {
 			Next:  s.signInAfterMail(q, ticket),
 		})
 	case err == nil:
-		return s.show(q, &Reply{Index: done.Index}, http.StatusOK, pages.Done{
-			What: pages.EmailConfirmed,
-			Next: s.signInAfterMail(q, ticket),
-		})
+		return s.leadToSignIn(q, user, done.Index, pages.Done{What: pages.EmailConfirmed, Next: s.signInAfterMail(q, ticket)})
 	case iam.CodeOf(err) == iam.InvalidRequest && c.Password == "":
 		return nil, linkError(err)
 	}

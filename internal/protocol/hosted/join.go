@@ -233,7 +233,7 @@ func (s *Site) byPassword(q *Request, user iam.User) firstSignIn {
 func (s *Site) welcome(ctx context.Context, q *Request, user iam.User, index uint64, signIn firstSignIn) (*Reply, error) {
 	q.replace(fieldToken, "")
 	q.replace(fieldOther, "")
-	later := func() (*Reply, error) { return s.accountSetUp(q, user, index) }
+	later := func() (*Reply, error) { return s.leadToSignIn(q, user, index, accountSetUp()) }
 	if other, err := s.browser(ctx, q); err != nil || other != nil {
 		return later()
 	}
@@ -263,14 +263,5 @@ func (s *Site) welcome(ctx context.Context, q *Request, user iam.User, index uin
 		WiFi:     wifi,
 		Next:     PathApplications,
 		Other:    with(PathLogin, fieldOther, "1"),
-	})
-}
-
-// accountSetUp says that the person can sign in now.
-func (s *Site) accountSetUp(q *Request, user iam.User, index uint64) (*Reply, error) {
-	return s.show(q, &Reply{Index: index}, http.StatusOK, pages.Done{
-		What:     pages.AccountSetUp,
-		Username: user.Username,
-		Next:     with(PathLogin, fieldOther, "1"),
 	})
 }

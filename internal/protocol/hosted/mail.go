@@ -69,10 +69,7 @@ func (s *Site) Reset(ctx context.Context, q *Request) (*Reply, error) {
 		if faults = missing(q.Form, "password"); faults == nil {
 			index, err := s.Accounts.ConfirmReset(ctx, q.From, q.value(fieldToken), q.Form.Get("password"))
 			if err == nil {
-				return s.show(q, &Reply{Index: index}, http.StatusOK, pages.Done{
-					What: pages.PasswordChanged,
-					Next: s.signInAfterMail(q, ticket),
-				})
+				return s.leadToSignIn(q, user, index, pages.Done{What: pages.PasswordChanged, Next: s.signInAfterMail(q, ticket)})
 			}
 
 			if faults = faultsOf(err, s.Now()); faults == nil {

@@ -94,24 +94,25 @@ func (s *Site) redeemSetup(ctx context.Context, q *Request, setup accounts.Setup
 		return nil, err
 	case setup.Invitation:
 		return s.welcome(ctx, q, setup.User, index, signIn)
-	case setup.Loss.LastFactor && q.Form.Get(fieldPasskey) == "":
-		return s.leadToNewFactor(q, setup.User, index)
 	}
-	return s.accountSetUp(q, setup.User, index)
+
+	page := accountSetUp()
+	page.LostFactor = setup.Loss.LastFactor && q.Form.Get(fieldPasskey) == ""
+	return s.leadToSignIn(q, setup.User, index, page)
 }
 
-// leadToNewFactor is accountSetUp for somebody who has lost their second factors.
-func (s *Site) leadToNewFactor(q *Request, user iam.User, index uint64) (*Reply, error) {
-	page := pages.Done{
-		What:       pages.AccountSetUp,
-		Username:   user.Username,
-		LostFactor: true,
-		Next:       with(PathLogin, fieldOther, "1"),
-	}
+func accountSetUp() pages.Done {
+	return pages.Done{What: pages.AccountSetUp, Next: with(PathLogin, fieldOther, "1")}
+}
+
+// leadToSignIn shows that a step has succeeded, and whether the person can sign in now.
+func (s *Site) leadToSignIn(q *Request, user iam.User, index uint64, page pages.Done) (*Reply, error) {
+	page.Username = user.Username
 	if err := s.State.Read(func(r *store.Reader) error {
 		now, _ := r.User(user.ID)
-		page.NeedsSetupCode = access.NeedsFactorCode(r, now)
-		if !access.NeedsSecondFactor(r, now) { // otherwise the sign-in itself sets one up
+		page.KeptOut = !access.ExplainSignIn(s.moment(r), now).CanSignIn()
+		page.NeedsSetupCode = page.LostFactor && access.NeedsFactorCode(r, now)
+		if page.LostFactor && !access.NeedsSecondFactor(r, now) { // otherwise the sign-in itself sets one up
 			page.Next = with(PathLogin, fieldOther, "1", fieldNext, PathApp)
 		}
 		return nil

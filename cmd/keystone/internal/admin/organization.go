@@ -170,19 +170,19 @@ var errOrganizationsUnknown = errors.New("can't list an organization's accounts,
 	"before 0.11.0. Upgrade the node, or ask an upgraded one")
 
 // ensureInvitee creates the account that "user invite --organization" names, unless the organization has it already.
-func ensureInvitee(ctx context.Context, c *client.Client, name, organization string) (id string, err error) {
+func ensureInvitee(ctx context.Context, cmd *cobra.Command, c *client.Client, name, org string) (string, error) {
 	u, err := c.User(ctx, name)
 	refusal, _ := errors.AsType[*client.Error](err)
 
 	switch {
-	case err == nil && !strings.EqualFold(u.Organization, organization):
+	case err == nil && !strings.EqualFold(u.Organization, org):
 		return "", fmt.Errorf("%s has an account outside this organization. To move it, run: "+
-			"keystone user update %s --organization %s", name, u.ID, cli.ShellWord(organization))
+			"keystone user update %s --organization %s", name, u.ID, cli.ShellWord(org))
 	case refusal == nil || refusal.Status != http.StatusNotFound:
 		return u.ID, err
 	}
 
-	request := api.CreateUserRequest{Username: name, Organization: organization, WithoutPassword: true}
+	request := api.CreateUserRequest{Username: name, Organization: org, WithoutPassword: true}
 	if strings.Contains(name, "@") {
 		request.Email = name
 	}
@@ -190,5 +190,7 @@ func ensureInvitee(ctx context.Context, c *client.Client, name, organization str
 	if u, err = c.CreateUser(ctx, request); err != nil {
 		return "", fmt.Errorf("the user was not created: %w", err)
 	}
+
+	warnOfStoppedNewcomer(cmd, u)
 	return u.ID, nil
 }

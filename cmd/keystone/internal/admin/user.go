@@ -101,10 +101,17 @@ func obstacleRows(o *api.Obstacle) []table.Row {
 	return []table.Row{{kind, wrappedText(o.Cause)}, {"what to do", wrappedText(o.NextStep)}}
 }
 
-// warnOfObstacle tells a person at a terminal if a user can't sign in after a change that was meant to let them in.
+// warnOfObstacle says if a user can't sign in after a change that was meant to let them in.
 func warnOfObstacle(cmd *cobra.Command, u api.User) {
 	if o := u.Obstacle; o != nil && !o.SelfService {
-		cli.Announce(cmd, "%s can't sign in yet. %s %s", printable(u.Username), o.Cause, o.NextStep)
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s can't sign in yet. %s %s\n", printable(u.Username), o.Cause, o.NextStep)
+	}
+}
+
+// warnOfStoppedNewcomer leaves out the first credentials, which the command is about to arrange.
+func warnOfStoppedNewcomer(cmd *cobra.Command, u api.User) {
+	if u.Obstacle != nil && u.Obstacle.Kind != string(access.MustProve) {
+		warnOfObstacle(cmd, u)
 	}
 }
 
@@ -233,6 +240,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 
 	cli.Announce(cmd, "Created the user %s.", u.Username)
 	announceFactorNote(ctx, cmd, c, u)
+	warnOfStoppedNewcomer(cmd, u)
 
 	if r.WithoutPassword {
 		link, err := c.CreateSetupLink(ctx, u.ID, api.SetupLinkRequest{})

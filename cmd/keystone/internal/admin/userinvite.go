@@ -26,7 +26,7 @@ func userInviteCommand() *cobra.Command {
   keystone user invite kim@acme.example --organization acme
   keystone user invite ada --withdraw`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		if organization, _ := cmd.Flags().GetString("organization"); organization != "" {
-			id, err := ensureInvitee(ctx, c, ref, organization)
+			id, err := ensureInvitee(ctx, cmd, c, ref, organization)
 			if err != nil {
 				return err
 			}

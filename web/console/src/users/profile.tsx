@@ -75,7 +75,7 @@ function ProfileFields({ user }: { user: User }) {
 				<Field label="Name that others see" name="display_name" defaultValue={user.display_name} />
 			</div>
 			<Field label="Email" name="email" type="email" defaultValue={user.email} readOnly={!allows(user, "change_email")} hint={emailHint} onChange={({ target }) => setVerified({ ...verified, email: user.is_verified && target.value === user.email })} />
-			<Check label="The email address is confirmed" name="is_verified" hint={user.email_in_doubt ? "This account was recovered, and a thief may have set this address. Confirm it only if it is the person's own, and the thief can't read it." : undefined} {...box("email")} />
+			<Check label="The email address is confirmed" name="is_verified" hint={user.email_in_doubt ? "This address dates from before a recovery or a move between organizations. Confirm it only if it is the person's own, and nobody else can read it." : undefined} {...box("email")} />
 			<div className="pair">
 				<Field label="Phone" name="phone" type="tel" defaultValue={user.phone} readOnly={!allows(user, "administer_user")} onChange={({ target }) => setVerified({ ...verified, phone: user.phone_verified && target.value === user.phone })} />
 				<Field label="Language" name="locale" defaultValue={user.locale} placeholder="en-US" />
