@@ -103,7 +103,7 @@ func idsNamed[Row any](rows []Row, match func(names ...string) bool) (ids []stri
 // deletedRefs returns the IDs of the deleted rows whose name matches, among the types that begin with family.
 func deletedRefs(r *store.Reader, family string, match func(name string) bool) (ids []string) {
 	for _, e := range deletions(r, "") {
-		if name := e.DeletedName(); name != "" && strings.HasPrefix(e.Type, family) && match(name) {
+		if name := formerName(r, e); name != "" && strings.HasPrefix(e.Type, family) && match(name) {
 			ids = append(ids, e.Target)
 		}
 	}
@@ -115,18 +115,24 @@ func deletedName(r *store.Reader, id string) string {
 	if _, notID := iam.ParseID(id); notID != nil {
 		return ""
 	}
-	if found := deletions(r, id); len(found) > 0 {
-		return found[0].DeletedName()
+	for _, e := range deletions(r, id) {
+		if name := formerName(r, e); name != "" {
+			return name
+		}
 	}
 	return ""
 }
 
 // deletions returns the entries that may name a deleted row, the newest first. An empty target stands for all.
 func deletions(r *store.Reader, target string) []iam.AuditEntry {
-	q := Query{Target: target, Result: iam.AuditSuccess, Most: maxScan, Types: []string{
-		"client.deleted", "provider.deleted", "stream.deleted",
+	return successes(r, Query{Target: target, Types: []string{
+		"client.deleted", clientLockedDown, "provider.deleted", "stream.deleted",
 		"role.deleted", "scope.deleted", "group.deleted", "organization.deleted",
-	}}
+	}})
+}
+
+func successes(r *store.Reader, q Query) []iam.AuditEntry {
+	q.Result, q.Most = iam.AuditSuccess, maxScan
 	return newSearch(r, q).collect(maxScan).Entries
 }
 

@@ -112,3 +112,49 @@ func TestNameOfAWebhookHasNoSecret(t *testing.T) {
 		t.Errorf("the name is %q", name)
 	}
 }
+
+func TestHistoryOfAClientThatAnEarlierReleaseDeleted(t *testing.T) {
+	s := teststate.New(t)
+	setVersion := func(version uint64) {
+		if _, err := s.Store.Update(func(tx *store.Tx) error { tx.Meta.Needs = version; return nil }); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	setVersion(11)
+	for _, name := range []string{"shop", "mail", "wiki"} {
+		c := iam.Client{ID: iam.NewID(), ClientID: name, Name: name, Type: iam.Confidential, SecretDigest: iam.NoSecret}
+		if name == "wiki" {
+			c.RedirectURIs, c.BackchannelURI = []string{"https://wiki.example/in"}, "https://wiki.example/out"
+		}
+
+		s.Must(t, &fsm.CreateClient{Client: c})
+		s.Must(t, &fsm.RotateSecret{ID: c.ID, Digest: []byte(strings.Repeat(name, 8))})
+		if s.Advance(1); name != "wiki" {
+			s.Must(t, &fsm.LockDownClient{ID: c.ID})
+		}
+		s.Must(t, &fsm.DeleteClient{ID: c.ID})
+	}
+	setVersion(fsm.Version())
+
+	if named := listed(t, s, audit.Query{Search: "name="}); len(named) > 0 {
+		t.Fatalf("these entries have the name themselves: %q", named)
+	}
+
+	for name, verbs := range map[string]string{
+		"shop": "created secret_rotated locked_down deleted",
+		"mail": "created secret_rotated locked_down deleted",
+		"wiki": "redirect_uris_changed first_party_changed created secret_rotated deleted",
+	} {
+		var want []string
+		for verb := range strings.FieldsSeq(verbs) {
+			want = append(want, "client."+verb+" "+name)
+		}
+
+		for _, q := range []audit.Query{{Target: name}, {Search: name}} {
+			if got := listed(t, s, q); !slices.Equal(got, want) {
+				t.Errorf("target %q, search %q: %q, want %q", q.Target, q.Search, got, want)
+			}
+		}
+	}
+}
