@@ -163,7 +163,7 @@ func voidPendingAt(tx *store.Tx, m Meta, user iam.ID, clients []iam.Client) {
 func revokeAccessTokens(tx *store.Tx, m Meta, c iam.Client) {
 	if c.Generation != m.Index {
 		c.Generation = m.Index
-		tx.PutClient(c)
+		touchClient(tx, c)
 		revokeIssued(tx, m, iam.RevokedClient, c.ClientID)
 	}
 }

@@ -61,11 +61,8 @@ func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	n.Scopes = distinct(n.Scopes)
-	// A deleted client may have had this client_id. Its tokens and sessions must stay revoked, without affecting the new client's.
-	n.Generation, n.SessionsFrom = m.Index, m.Index
-	n.CreatedAt, n.UpdatedAt, n.Version = m.At, m.At, m.Index
-	tx.PutClient(n)
-	grantedToClient(tx, m, iam.Client{}, n)
+	n.CreatedAt = m.At
+	changeClient(tx, m, iam.Client{}, &n, clientCause{})
 	return n, nil
 }
 
@@ -97,18 +94,12 @@ func (c *UpdateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	adoptAuditedLockDown(tx, m, &old)
 	n := c.Client
-	n.ClientID, n.Type, n.Protocol, n.Linux = old.ClientID, old.Type, old.Protocol, old.Linux
-	n.SecretDigest, n.SecretHash = old.SecretDigest, old.SecretHash
-	n.SealedSecret, n.PreviousSealed = old.SealedSecret, old.PreviousSealed
-	n.PreviousDigest, n.PreviousHash, n.PreviousUntil = old.PreviousDigest, old.PreviousHash, old.PreviousUntil
-	n.OlderSecrets = old.OlderSecrets
-	n.LastUsed, n.TotalRequests, n.CreatedAt = old.LastUsed, old.TotalRequests, old.CreatedAt
-	n.Generation, n.SessionsFrom = old.Generation, old.SessionsFrom
-	n.Scopes, n.UpdatedAt, n.Version = distinct(n.Scopes), m.At, m.Index
+	iam.ClientFields.Protect(&old, &n, iam.ByAdministrator)
+	n.Scopes = distinct(n.Scopes)
 	if n.Hold = holdOfUpdatedClient(old, n); n.Hold != old.Hold {
 		takeOverHold(tx, iam.ImportClient, n.ID)
 	}
-	if n.SiteLock = old.SiteLock; n.Active { // enabling lifts a lock-down at a site, unless the center has disabled the client
+	if n.Active { // enabling lifts a lock-down at a site, unless the center has disabled the client
 		n.SiteLock = 0
 	}
 	n.CacheLeaseSuspendedUntil = suspensionOfUpdatedClient(old, n)
@@ -118,72 +109,11 @@ func (c *UpdateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	if !n.Active {
 		keepMissingClientDisabled(tx, n.ID)
 	}
-	replaceClient(tx, m, old, &n)
-	grantedToClient(tx, m, old, n)
+	changeClient(tx, m, old, &n, clientCause{})
 	if access.AdmitsFewer(&tx.Reader, &old, &n) {
 		advanceReviews(tx, m)
 	}
 	return n, nil
-}
-
-// replaceClient writes a changed client, and revokes the access that it has lost. It tells whether the client's tokens were revoked.
-func replaceClient(tx *store.Tx, m Meta, old iam.Client, n *iam.Client) (revoked bool) {
-	voidKeysOfEarlierLockDown(tx, m, old, n)
-	removeRevivedSecrets(tx, m, old, n)
-	revoked = iam.ClientFields.Revoke(&old, n) || access.ShutsOutOutsiders(&tx.Reader, &old, n)
-	if revoked {
-		n.Generation = m.Index
-		revokeIssued(tx, m, iam.RevokedClient, n.ClientID)
-	}
-	ends := endsLogins(old, *n) || (old.Active != n.Active && !m.Version.Predates(iam.RemovalsEndSignIns))
-	sparesKeys := ends && KeepsPeoplesKeys(m.Version, old, *n)
-	if sparesKeys {
-		sparePeoplesKeys(tx, m, old)
-	}
-	if ends {
-		n.SessionsFrom = m.Index
-	}
-	tx.PutClient(*n)
-	if !n.Active || losesGrant(old, *n, iam.GrantClientCredentials) {
-		endCredentials(tx, m, n.ID, access.ClientRevoked)
-	}
-	if ends {
-		endSessionsOfClient(tx, m, n.ClientID)
-	}
-	if (!ends || sparesKeys) && access.AdmitsFewer(&tx.Reader, &old, n) {
-		beginReview(tx, m, *n)
-		beginPeopleReview(tx, m, *n)
-	}
-	keepChangedAccess(tx, m, accessOfClient(old), accessOfClient(*n))
-	return revoked
-}
-
-// KeepsPeoplesKeys tells whether people's keys for a client outlast a change that ends its sessions. A key was never
-// sent to a redirect URI, and no grant has issued it.
-func KeepsPeoplesKeys(v iam.CommandVersion, old, n iam.Client) bool {
-	needsConsent := n.ThirdParty && !old.ThirdParty
-	return v.Has(iam.KeysOutlastSignInChanges) && old.Active == n.Active && !needsConsent
-}
-
-// sparePeoplesKeys lets people's keys for a client outlast the sessions that this command is about to end.
-func sparePeoplesKeys(tx *store.Tx, m Meta, c iam.Client) {
-	marks := tx.RuleMarks(c.ID)
-	marks.APIKeys = access.KeysValidFrom(&tx.Reader, &c)
-	marks.Returned = m.Index
-	tx.PutRuleMarks(marks)
-}
-
-// endsLogins tells whether people's sessions through the old client cannot go on: they may have been opened in a way that is
-// not allowed any more. An authorization code may have been sent to an address that was taken away, and a third party needs a
-// consent that nobody was asked for.
-func endsLogins(old, n iam.Client) bool {
-	return n.ThirdParty && !old.ThirdParty || lacks(n.RedirectURIs, old.RedirectURIs) ||
-		losesGrant(old, n, iam.GrantAuthorizationCode) || losesGrant(old, n, iam.GrantDeviceCode) ||
-		losesGrant(old, n, iam.GrantPassword) || losesGrant(old, n, iam.GrantRefreshToken)
-}
-
-func losesGrant(old, n iam.Client, grant string) bool {
-	return old.AllowsGrant(grant) && !n.AllowsGrant(grant)
 }
 
 // lacks tells whether something of the old list is not in the new one.

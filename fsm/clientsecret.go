@@ -54,6 +54,7 @@ func (c *RotateSecret) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	adoptAuditedLockDown(tx, m, &n)
+	old := n
 	inGrace := iam.MakeRoomInGrace(slices.DeleteFunc(n.OldSecrets(), isPlaceholder), m.At)
 	removeOldSecrets(&n)
 
@@ -67,8 +68,7 @@ func (c *RotateSecret) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	n.SecretDigest, n.SecretHash, n.SealedSecret = c.Digest, "", c.Sealed
-	n.UpdatedAt, n.Version = m.At, m.Index
-	tx.PutClient(n)
+	changeClient(tx, m, old, &n, clientCause{partial: true})
 	return n, nil
 }
 
@@ -177,7 +177,7 @@ func (c *RecordUse) apply(tx *store.Tx, m Meta) (any, error) {
 		if client, ok := tx.Client(u.ID); ok {
 			client.TotalRequests += u.Requests
 			client.LastUsed = max(client.LastUsed, min(u.Last, m.At))
-			tx.PutClient(client)
+			touchClient(tx, client)
 			n++
 		}
 	}

@@ -225,7 +225,7 @@ func (f feeding) signOutFedClient(c iam.Client) {
 	m := f.signOutMeta()
 	sparePeoplesKeys(f.tx, m, c)
 	c.Generation, c.SessionsFrom = m.Index, m.Index
-	f.tx.PutClient(c)
+	touchClient(f.tx, c)
 	revokeIssued(f.tx, m, iam.RevokedClient, c.ClientID)
 	endSessionsOfClient(f.tx, m, c.ClientID)
 	f.audit("client.revoked", c.ClientID)

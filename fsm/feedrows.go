@@ -333,7 +333,6 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	c.ID = memo.ID
 	c.Fed = true
 	c.Registrant = ""
-	c.UpdatedAt, c.Version = m.At, m.Index
 	c.Scopes = f.scopeIDs(row.Scopes, f.tx.TravelsWithClient)
 	c.AccessRules = c.WithReferences(f.localRole)
 	if c.NamesPeople() && !old.NamesPeople() && len(tx.ClientsNaming(iam.ID{}, maxRestrictedAtSite)) == maxRestrictedAtSite {
@@ -353,15 +352,14 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 
 	if !exists {
 		f.sinceLastFeedOf(c.ID).welcomeClientBack(&c, *memo, row.Lapses)
-		c.Generation, c.SessionsFrom = m.Index, m.Index
-		tx.PutClient(c)
+		changeClient(tx, m, old, &c, clientCause{ownAudit: true})
 		f.audit("client.created", c.ClientID)
 		return
 	}
 
 	f.endLockedDownSecrets(&c, was, *memo)
-	replaceClient(tx, f.signOutMeta(), old, &c)
-	grantedToClient(tx, m, old, c)
+	deferToRestore(tx, m, old, &c)
+	changeClient(tx, f.signOutMeta(), old, &c, clientCause{})
 
 	isSignedOut := was.Sessions != row.Sessions
 	keysStay := row.KeysStay && was.Sessions.Epoch == row.Sessions.Epoch
@@ -394,7 +392,6 @@ func (f feeding) freeClientID(name string, owner iam.ID) {
 	removeClient(tx, f.m, other)
 	disableDisplacedCommandLine(f.m, &other)
 	other.ClientID = free
-	other.Generation, other.SessionsFrom, other.UpdatedAt, other.Version = f.m.Index, f.m.Index, f.m.At, f.m.Index
-	tx.PutClient(other)
+	changeClient(tx, f.m, iam.Client{}, &other, clientCause{ownAudit: true})
 	f.displace(iam.FedKindClient, other.ID, other.Fed, name, other.ClientID)
 }

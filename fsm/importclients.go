@@ -114,7 +114,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 		copyPreviousSecret(&c, &old) // the secret was replaced here: none of the source's may come back
 	}
 	if b.narrows() {
-		marks = withholdFromClient(&c, old, p, marks, rec)
+		marks = withholdFromClient(b.m, &c, old, p, marks, rec)
 	}
 
 	if c.ClientID != old.ClientID && b.clientIDTaken(c) {
@@ -136,6 +136,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 		c.ClientID = renamed
 	}
 
+	b.followRestore(old, &c, p.changed(rec.Marks, clientActive))
 	b.followClientLockDown(old, &c)
 	if rec.AwaitsDeletion {
 		b.settleKeysOfReturnedClient(old, c)
@@ -147,6 +148,12 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	b.remember(iam.Imported{Kind: iam.ImportClient, ID: id, Marks: p.marks, Details: marks, Hold: rec.Hold})
 	b.done(iam.ImportClient, id, outcome)
 	return false, nil
+}
+
+func (b *importing) followRestore(old iam.Client, c *iam.Client, statusChanged bool) {
+	if statusChanged && deferToRestore(b.tx, b.m, old, c) {
+		b.note("is_active", "the client stays disabled until you review it with \"keystone restore list\"")
+	}
 }
 
 func (b *importing) noteUnusableSecret(c iam.Client, outcome string) {
@@ -317,25 +324,19 @@ func keepSecret(c *iam.Client, old iam.Client) {
 func (b *importing) putClient(old, c iam.Client, exists bool) (outcome string) {
 	c.Version = old.Version
 	outcome = outcomeOf(exists, bytes.Equal(store.Encode(&old), store.Encode(&c)))
-	switch {
-	case outcome == iam.ImportUnchanged:
-		return outcome
-	case !exists:
-		c.Generation, c.SessionsFrom = b.m.Index, b.m.Index // as in CreateClient
-	case c.ClientID != old.ClientID: // tokens know the client by that name
-		removeClient(b.tx, b.m, old)
-		removeReplacedSecrets(b.m, old, &c)
-		c.Generation, c.SessionsFrom = b.m.Index, b.m.Index
-		b.out.Revoked = true
-	default:
-		c.Version = b.m.Index
-		b.out.Revoked = replaceClient(b.tx, b.m, old, &c) || b.out.Revoked
-		b.auditClient(old, c)
+	if outcome == iam.ImportUnchanged {
 		return outcome
 	}
 
-	c.Version = b.m.Index
-	b.tx.PutClient(c)
+	replaced := old
+	if exists && c.ClientID != old.ClientID { // tokens know the client by that name
+		removeClient(b.tx, b.m, old)
+		removeReplacedSecrets(b.m, old, &c)
+		replaced, b.out.Revoked = iam.Client{}, true
+	}
+
+	revoked, _ := changeClient(b.tx, b.m, replaced, &c, clientCause{keepsDate: true, ownAudit: true})
+	b.out.Revoked = b.out.Revoked || revoked
 	b.auditClient(old, c)
 	return outcome
 }

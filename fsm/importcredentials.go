@@ -110,7 +110,7 @@ func (b *importing) endReplacedSecret(row ImportedClient) {
 	wanted := old
 	wanted.SecretHash = row.Client.SecretHash
 	wanted.SecretDigest = row.Client.SecretDigest
-	b.done(iam.ImportClient, old.ID, b.putClient(old, narrowedClient(old, wanted), true))
+	b.done(iam.ImportClient, old.ID, b.putClient(old, narrowClient(b.m, old, wanted), true))
 }
 
 // A password that its source has replaced must stop working, even if Keystone can't check the new hash.

@@ -155,9 +155,7 @@ func (b *importing) removeScope(id iam.ID) (reason string) {
 	for _, old := range clients {
 		c := old
 		c.Scopes = without(c.Scopes, id)
-		c.Generation, c.Version = b.m.Index, b.m.Index
-		revokeIssued(b.tx, b.m, iam.RevokedClient, c.ClientID)
-		b.tx.PutClient(c)
+		changeClient(b.tx, b.m, old, &c, clientCause{keepsDate: true, ownAudit: true, partial: true})
 		b.auditClient(old, c)
 		b.resetScopesOfMissingClient(c.ID)
 	}

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -11,33 +10,6 @@ import (
 // A refused row adds nothing. The import first works out what a valid row would have
 // changed. The functions here then start again from the stored row, and apply only the changes that certainly take
 // access away. Fields that they don't name stay unchanged.
-
-// narrowedClient returns the stored client without the access that wanted lacks.
-// withholdClientRules has already narrowed the sign-in settings and access rules of wanted.
-func narrowedClient(c, wanted iam.Client) iam.Client {
-	c.Active = c.Active && wanted.Active
-	c.Hold = cmp.Or(wanted.Hold, c.Hold)
-	c.Trusted = c.Trusted && wanted.Trusted
-	c.Scopes = commonIDs(c.Scopes, wanted.Scopes)
-	c.SignIn = wanted.SignIn
-	c.AccessRules = wanted.AccessRules
-	c.AllowedIPs = wanted.AllowedIPs
-	c.WebOrigins = wanted.WebOrigins
-	c.OpenPaths = wanted.OpenPaths
-	if wanted.Type == iam.Confidential {
-		c.Type = wanted.Type
-	}
-	if c.SecretHash != wanted.SecretHash || !bytes.Equal(c.SecretDigest, wanted.SecretDigest) {
-		c.SecretHash, c.SecretDigest = iam.WithheldHash, nil
-	}
-	if !bytes.Equal(previousSecret(c), previousSecret(wanted)) {
-		copyPreviousSecret(&c, &iam.Client{})
-	}
-
-	removeOlderSecretsIf(&c, func(secret []byte) bool { return !hasSecret(wanted, secret) })
-	c.PreviousUntil = min(c.PreviousUntil, wanted.PreviousUntil)
-	return c
-}
 
 func narrowedRole(r, wanted iam.Role) iam.Role {
 	r.Scopes = commonIDs(r.Scopes, wanted.Scopes)
@@ -108,12 +80,15 @@ func (b *importing) narrowedUser(old, wanted iam.User, row ImportedUser, was iam
 }
 
 // withholdFromClient is narrowUser for a client.
-func withholdFromClient(c *iam.Client, old iam.Client, p *columnGroups, marks []byte, was iam.Imported) []byte {
+func withholdFromClient(m Meta, c *iam.Client, old iam.Client, p *columnGroups, marks []byte, was iam.Imported) []byte {
 	wanted := *c
-	*c = narrowedClient(old, wanted)
+	*c = narrowClient(m, old, wanted)
 	p.marks = withMarksOf(p.marks, was.Marks, clientLimits, clientText)
 	if !slices.Equal(c.AllowedIPs, old.AllowedIPs) {
 		p.forget(clientLimits)
+	}
+	if !sameRow(c.SignIn, wanted.SignIn) { // such as the order of a list
+		p.marks = withMarksOf(p.marks, nil, clientSignIn)
 	}
 	p.forget(clientRest)
 	return withoutUnsetMarks(clientDetails.marksAfterRefusal(&old, &wanted, c, was.Details, marks), clientAdmitDetail)

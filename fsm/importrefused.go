@@ -1,11 +1,9 @@
 package fsm
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/store"
 )
 
 // A refused row must not hide that its source has taken access away.
@@ -233,7 +231,7 @@ func withholdClientRules(
 	}
 
 	clientDetails.merge(&wanted, &row.Client, rec.Details, withMarksOf(details, rec.Details, clientPreviousSecretDetail, clientHoldDetail))
-	if clientAllowsNoMore(m, wanted, old) {
+	if onlyNarrowsClient(m, old, wanted) {
 		return details
 	}
 
@@ -242,7 +240,7 @@ func withholdClientRules(
 	if !slices.Equal(wanted.AllowedIPs, old.AllowedIPs) {
 		p.marks = withMarksOf(p.marks, rec.Marks, clientLimits)
 	}
-	if !clientAllowsNoMore(m, old, wanted) {
+	if !onlyNarrowsClient(m, wanted, old) {
 		disableUntilCorrected(row, old, p)
 	}
 	return withMarksOf(rec.Details, details, clientPreviousSecretDetail, clientHoldDetail)
@@ -254,33 +252,6 @@ func disableUntilCorrected(row *ImportedClient, old iam.Client, p *columnGroups)
 		row.Client.Active = false
 		p.forget(clientActive) // as in disableBlocked
 	}
-}
-
-// clientAllowsNoMore tells whether c is certain to allow nothing that other does not. Fields that it can't rank must be equal.
-func clientAllowsNoMore(m Meta, c, other iam.Client) bool {
-	// A client with default grants gets the password grant when it loses its last redirect URI.
-	if m.Version.Has(iam.OneWayToChange) && lacks(other.GrantTypes(), c.GrantTypes()) {
-		return false
-	}
-
-	addsAddress := lacks(other.RedirectURIs, c.RedirectURIs) || lacks(other.LogoutURIs, c.LogoutURIs) ||
-		lacks(other.WebOrigins, c.WebOrigins) || lacks(other.OpenPaths, c.OpenPaths)
-
-	addsCaller := widensAllowList(c.AllowedIPs, other.AllowedIPs) || lacks(other.Admitted(), c.Admitted()) ||
-		widensAllowList(slices.Concat(c.AllowedRoles, c.AllowedGroups), slices.Concat(other.AllowedRoles, other.AllowedGroups))
-	if addsAddress || addsCaller || (other.SecondFactor && !c.SecondFactor) {
-		return false
-	}
-
-	c.RedirectURIs, c.LogoutURIs, c.WebOrigins, c.OpenPaths = other.RedirectURIs, other.LogoutURIs, other.WebOrigins, other.OpenPaths
-	c.AllowedIPs, c.AllowedRoles, c.AllowedGroups, c.SecondFactor = other.AllowedIPs, other.AllowedRoles, other.AllowedGroups, other.SecondFactor
-	c.AdmittedRoles, c.AdmittedGroups = other.AdmittedRoles, other.AdmittedGroups
-	return bytes.Equal(store.Encode(&c), store.Encode(&other))
-}
-
-// widensAllowList compares two lists that allow everything when they are empty.
-func widensAllowList[T comparable](now, was []T) bool {
-	return len(was) > 0 && (len(now) == 0 || lacks(was, now))
 }
 
 // At a site, an import refuses each fed row individually. Otherwise checkNotFed would refuse the whole batch, and the

@@ -269,7 +269,9 @@ func TestRefusedClientGainsNothing(t *testing.T) {
 		"any group":    {func(to *iam.Client) { to.AllowedGroups = nil }, false, true},
 		"any address":  {func(to *iam.Client) { to.AllowedIPs = nil }, false, true},
 		"no factor":    {func(to *iam.Client) { to.SecondFactor = false }, false, true},
-		"no PKCE":      {func(to *iam.Client) { to.WithoutPKCE = true }, false, false},
+		"no PKCE":      {func(to *iam.Client) { to.WithoutPKCE = true }, false, true},
+		"pushed":       {func(to *iam.Client) { to.Pushed = true }, true, true},
+		"other ID key": {func(to *iam.Client) { to.IDAlgorithm = "ES256" }, false, false},
 	} {
 		m, row := peopled(t), shop
 		s := importInto(m)

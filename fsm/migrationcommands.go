@@ -57,7 +57,7 @@ func (c *RevokeIssued) apply(tx *store.Tx, m Meta) (any, error) {
 	if c.Client != "" {
 		if client, ok := tx.ClientByClientID(c.Client); ok {
 			client.Generation, client.SessionsFrom = m.Index, m.Index
-			tx.PutClient(client)
+			touchClient(tx, client)
 			endCredentials(tx, m, client.ID, access.ClientRevoked)
 		}
 		revokeIssued(tx, m, iam.RevokedClient, c.Client)
@@ -174,7 +174,7 @@ func (c *SuspendCacheLease) apply(tx *store.Tx, m Meta) (any, error) {
 
 	if client.CacheLease && m.At >= client.CacheLeaseSuspendedUntil {
 		client.CacheLeaseSuspendedUntil = m.At.Add(time.Hour)
-		tx.PutClient(client)
+		touchClient(tx, client)
 		granted(tx, m, "client.cache_lease_suspended", client.ClientID, []string{"slow_callers"})
 	}
 	return nil, nil

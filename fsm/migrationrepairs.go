@@ -160,11 +160,10 @@ func settleRevivedSecret(tx *store.Tx, m Meta, c iam.Client, revived iam.Time) {
 		return
 	}
 
+	old := c
 	removeCurrentSecret(&c)
 	removeOldSecrets(&c)
-	c.UpdatedAt = m.At
-	c.Version = m.Index
-	tx.PutClient(c)
+	changeClient(tx, m, old, &c, clientCause{partial: true})
 	granted(tx, m, "client.updated", c.ClientID, []string{"-secret"})
 }
 

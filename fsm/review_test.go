@@ -67,7 +67,7 @@ func changeAccess(random *rand.Rand, tx *store.Tx, m Meta) {
 		old, _ := tx.Client(id('c', 1))
 		c := old
 		c.AllowedRoles, c.AllowedGroups, c.SecondFactor = some(roleService), some(id('g', 1), id('g', 3)), random.IntN(8) == 0
-		replaceClient(tx, m, old, &c)
+		changeClient(tx, m, old, &c, clientCause{ownAudit: true})
 	}
 }
 

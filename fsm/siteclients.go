@@ -85,13 +85,10 @@ func (c *TakeClientFromSite) apply(tx *store.Tx, m Meta) (any, error) {
 		n.Keys, n.KeysURI, n.CertThumbprints, n.CertName, n.Workload, n.WorkloadBearer = nil, "", nil, "", nil, nil
 		n.SecretDigest, n.SecretHash, n.PreviousDigest, n.PreviousHash, n.PreviousUntil = iam.NoSecret, "", nil, "", 0
 		n.OlderSecrets = nil
-		n.Generation = m.Index
-		revokeIssued(tx, m, iam.RevokedClient, n.ClientID)
 		endCredentials(tx, m, n.ID, access.ClientRevoked)
 	}
 
-	n.UpdatedAt, n.Version = m.At, m.Index
-	replaceClient(tx, m, old, &n)
+	changeClient(tx, m, old, &n, clientCause{ownAudit: true, revokes: c.Keys})
 	granted(tx, m, "client.updated", n.ClientID, []string{"site_retired"})
 	grantedToClient(tx, m, old, n)
 	return nil, nil

@@ -113,7 +113,7 @@ func takenBy(before *store.Reader, c store.Change) (subject iam.ID, taken bool) 
 		return row.User, c.Deleted && row.Kind == iam.FactorPasskey
 	case iam.Client:
 		old, existed := before.Client(row.ID)
-		return row.ID, c.Deleted || (existed && (old.Generation != row.Generation || losesCredential(old, row)))
+		return row.ID, c.Deleted || (existed && old.Generation != row.Generation)
 	case iam.Role:
 		old, existed := before.Role(row.ID)
 		return row.ID, c.Deleted || lacks(row.Scopes, old.Scopes) || (existed && row.SecondFactor && !old.SecondFactor)
@@ -125,14 +125,6 @@ func takenBy(before *store.Reader, c store.Change) (subject iam.ID, taken bool) 
 		return row.ID, row.Disabled && !old.Disabled
 	}
 	return iam.ID{}, false
-}
-
-// losesCredential reports whether somebody may no longer act as the client, or the client is no longer trusted. It
-// ignores secrets, because sites have their own.
-func losesCredential(old, c iam.Client) bool {
-	fewerAddresses := len(c.AllowedIPs) > 0 && (len(old.AllowedIPs) == 0 || lacks(c.AllowedIPs, old.AllowedIPs))
-	return (old.Trusted && !c.Trusted) || fewerAddresses || lacks(c.CertThumbprints, old.CertThumbprints) ||
-		old.CertName != c.CertName || old.KeysURI != c.KeysURI || !bytes.Equal(old.Keys, c.Keys)
 }
 
 func withdrawFromSites(tx *store.Tx, m Meta, subject iam.ID, change func(*iam.Withdrawal)) {
@@ -164,14 +156,14 @@ func noteNarrowing(tx *store.Tx, m Meta, before *store.Reader, c store.Change) {
 	if c.Deleted {
 		return
 	}
-	if subject, narrowed := narrowedBy(before, &tx.Reader, c.Row); narrowed {
+	if subject, narrowed := narrowedBy(m, before, &tx.Reader, c.Row); narrowed {
 		withdrawFromSites(tx, m, subject, func(*iam.Withdrawal) {})
 	}
 }
 
 // narrowedBy returns the subject of a written row, and whether sites allow less because of it. The subject is a user, a client, a site,
 // a profile or AllSites.
-func narrowedBy(before, after *store.Reader, written any) (subject iam.ID, narrowed bool) {
+func narrowedBy(m Meta, before, after *store.Reader, written any) (subject iam.ID, narrowed bool) {
 	switch row := written.(type) {
 	case iam.Site:
 		old, existed := before.Site(row.ID)
@@ -199,7 +191,7 @@ func narrowedBy(before, after *store.Reader, written any) (subject iam.ID, narro
 		return AllSites, existed && heldAtSites(after, holder).exceeds(heldAtSites(before, holder))
 	case iam.Client:
 		old, existed := before.Client(row.ID)
-		return row.ID, existed && (clientAllowsLess(old, row) || access.ShutsOutOutsiders(after, &old, &row))
+		return row.ID, existed && (restrictsClient(m, old, row) || access.ShutsOutOutsiders(after, &old, &row))
 	case iam.Link:
 		return row.User, row.Excluded
 	case iam.Provider: // the memberships that it backs are suspended
@@ -243,14 +235,8 @@ func losesAddresses(r *store.Reader, old, s iam.Site) bool {
 	})
 }
 
-// clientAllowsLess reports whether a change restricts a client. It covers the changes that leave the client's tokens at
-// the center valid.
-func clientAllowsLess(old, c iam.Client) bool {
-	shorter := func(was, is int64) bool { return is != was && (was == 0 || is < was) }
-	stricterProof := (old.WithoutPKCE && !c.WithoutPKCE) || (c.Pushed && !old.Pushed) || (c.BoundTokens && !old.BoundTokens) || (c.CertBound && !old.CertBound)
-	return endsLogins(old, c) || iam.AdmitsFewer(&old, &c) || stricterProof || lacks(c.Addresses(), old.Addresses()) ||
-		lacks(c.OpenPaths, old.OpenPaths) || lacks(c.Asks, old.Asks) || !sameRow(old.AccessRules.Claims, c.AccessRules.Claims) ||
-		!sameRow(old.RADIUSSettings(), c.RADIUSSettings()) || iam.AcceptsFewerPasswords(&old, &c) || lacks(c.SudoGroups(), old.SudoGroups()) ||
-		shorter(old.AccessLifetime, c.AccessLifetime) || shorter(old.RefreshLifetime, c.RefreshLifetime) ||
-		(len(c.Routes) > 0 && iam.ChangesRoutes(&old, &c))
+// losesAtSites reports whether a change restricts a client. It ignores secrets, because sites have their own.
+func losesAtSites(old, c iam.Client) bool {
+	iam.ClientFields.CopyPart(&c, &old, iam.BySite)
+	return old.AuthMethod() != c.AuthMethod() || iam.ClientFields.Compare(&old, &c).Lost()
 }

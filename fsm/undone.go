@@ -87,15 +87,13 @@ func isDisabledByList(tx *store.Tx, subject iam.ID) bool {
 	return slices.ContainsFunc(tx.UndoneChangesOf(subject), func(c iam.UndoneChange) bool { return c.Enables })
 }
 
-// suspendClient disables a client, but spares the API keys and device passwords that replaceClient would end. The
-// restore has ended its sessions.
+// suspendClient disables a client, but spares the API keys and device passwords that would end with it. The restore
+// has ended its sessions.
 func suspendClient(tx *store.Tx, m Meta, change *iam.UndoneChange) bool {
 	c, exists := tx.Client(change.Subject)
 	change.Enables = c.Active || isDisabledByList(tx, change.Subject)
 
 	if c.Active {
-		c.Generation = m.Index
-		revokeIssued(tx, m, iam.RevokedClient, c.ClientID)
 		setClientActive(tx, m, c, false)
 	}
 	return exists
@@ -105,14 +103,20 @@ func setClientActive(tx *store.Tx, m Meta, old iam.Client, active bool) {
 	c := old
 	c.Active = active
 	c.Hold = nextHold(old.Hold, iam.HoldDisabled, active)
-
-	putChangedClient(tx, m, c)
-	grantedToClient(tx, m, old, c)
+	changeClient(tx, m, old, &c, clientCause{partial: true})
 }
 
-func putChangedClient(tx *store.Tx, m Meta, c iam.Client) {
-	c.UpdatedAt, c.Version = m.At, m.Index
-	tx.PutClient(c)
+// deferToRestore lets an import or a feed only decide whether a suspended client is enabled once its changes have left
+// the list. It tells whether it has kept the client disabled.
+func deferToRestore(tx *store.Tx, m Meta, old iam.Client, c *iam.Client) (held bool) {
+	if old.Active || !tx.HasUndoneChanges() || !m.Version.Has(iam.OneWayToChange) {
+		return false
+	}
+
+	if held = setEnables(tx, c.ID, c.Active) && c.Active; held {
+		c.Active, c.Hold = false, iam.HoldDisabled
+	}
+	return held
 }
 
 func auditUndone(tx *store.Tx, m Meta, event string, change iam.UndoneChange) {

@@ -265,7 +265,7 @@ func clientSlot(copyFields func(to, from *iam.Client)) credentialSlot {
 			return c, false
 		}
 
-		putChangedClient(tx, m, without(c))
+		changeClient(tx, m, c, new(without(c)), clientCause{ownAudit: true, partial: true})
 		kept := iam.Client{ID: c.ID}
 		copyFields(&kept, &c)
 		return kept, true
@@ -277,12 +277,13 @@ func clientSlot(copyFields func(to, from *iam.Client)) credentialSlot {
 			return false
 		}
 
+		old := c
 		copyFields(&c, &kept)
 		if tx.IsLeakedSecret(currentSecret(c)) || HasLeakedKey(&tx.Reader, c) {
 			return false
 		}
 
-		putChangedClient(tx, m, c)
+		changeClient(tx, m, old, &c, clientCause{ownAudit: true, partial: true})
 		return true
 	}
 	return slotOf(end, bringBack)

@@ -122,8 +122,7 @@ func repeatForClient(tx *store.Tx, m Meta, c iam.Client, change *iam.UndoneChang
 	enabled := c
 	enabled.Active = true
 	c.Active, c.Hold = false, nextHold(c.Hold, iam.HoldDisabled, false)
-	c.UpdatedAt, c.Version = m.At, m.Index
-	replaceClient(tx, m, enabled, &c)
+	changeClient(tx, m, enabled, &c, clientCause{ownAudit: true})
 	return nil
 }
 
@@ -142,22 +141,24 @@ func repeatScopeLoss(tx *store.Tx, m Meta, c iam.Client, scope iam.ID) error {
 		return errComesWithFeed()
 	}
 
-	// UpdateClient would end the keys of a disabled client, which is only suspended.
-	changed.Generation = m.Index
-	revokeIssued(tx, m, iam.RevokedClient, c.ClientID)
-	putChangedClient(tx, m, changed)
-	grantedToClient(tx, m, c, changed)
+	changeClient(tx, m, c, &changed, clientCause{partial: true, revokes: true})
 	return nil
 }
 
 // keepDisabled keeps the subject's other changes from enabling it when they leave the list.
 func keepDisabled(tx *store.Tx, change *iam.UndoneChange) {
 	change.Enables = false
+	setEnables(tx, change.Subject, false)
+}
 
-	for _, other := range tx.UndoneChangesOf(change.Subject) {
-		if other.Enables {
-			other.Enables = false
-			tx.PutUndoneChange(other)
+// setEnables decides whether a subject is enabled when its suspension ends. It tells whether it is suspended.
+func setEnables(tx *store.Tx, subject iam.ID, enables bool) (suspended bool) {
+	for _, change := range tx.UndoneChangesOf(subject) {
+		suspended = suspended || change.Suspends()
+		if change.Suspends() && change.Enables != enables {
+			change.Enables = enables
+			tx.PutUndoneChange(change)
 		}
 	}
+	return suspended
 }

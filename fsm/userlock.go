@@ -136,7 +136,7 @@ func (c *LockDownClient) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, noClient()
 	}
 
-	begun := tx.Changed()
+	old, begun := n, tx.Changed()
 	noteLeakedSecrets(tx, m, n)
 	voidClientKeys(tx, m, &n)
 
@@ -154,13 +154,8 @@ func (c *LockDownClient) apply(tx *store.Tx, m Meta) (any, error) {
 		n.OlderSecrets = nil
 	}
 
-	n.UpdatedAt, n.Version = m.At, m.Index
-	n.Generation, n.SessionsFrom = m.Index, m.Index
-	revokeIssued(tx, m, iam.RevokedClient, n.ClientID)
-	endCredentials(tx, m, n.ID, access.ClientRevoked)
 	takeOverHold(tx, iam.ImportClient, n.ID)
-	tx.PutClient(n)
-	ended := endSessionsOfClient(tx, m, n.ClientID)
+	_, ended := changeClient(tx, m, old, &n, clientCause{ownAudit: true, lockDown: true})
 	endMadeCredentials(tx, m, n.ID, begun)
 	return ended, nil
 }

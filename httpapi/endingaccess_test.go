@@ -40,6 +40,7 @@ func TestLimitsSpareChangesThatOnlyEndAccess(t *testing.T) {
 			patch(crew+"/members", `{"add":["root"],"remove":["bob"]}`),
 			patch(crew+"/members", `{"add":["bob","root"],"until":"`+inOneDay()+`"}`),
 			patch(shop, `{"is_active":false,"name":"Closed"}`),
+			patch(shop, `{"is_active":false,"redirect_uris":["https://shop.example/cb"]}`),
 			remove("/admin/groups/empty"),
 		} {
 			check(429, other)
@@ -58,6 +59,7 @@ func TestLimitsSpareChangesThatOnlyEndAccess(t *testing.T) {
 			{method: "PUT", path: v1 + "/admin/users/alice", json: `{"username":"Alice","is_active":false}`},
 			patch(shop, `{"scopes":["read:roles"]}`),
 			patch(shop, `{"allowed_ips":["10.0.0.0/8"]}`),
+			patch(shop, `{"dpop_bound_access_tokens":true}`),
 			patch(shop, `{"is_active":false}`),
 			patch("/admin/providers/hub", `{"enabled":false}`),
 			remove("/admin/providers/hub"),

@@ -147,12 +147,7 @@ func (c Client) AwaitsSecret() bool {
 // WithLocalPart returns the client with the cluster-local fields copied from another client. A site can change only
 // these fields.
 func (c Client) WithLocalPart(of Client) Client {
-	c.SecretDigest, c.SecretHash, c.ManageDigest = of.SecretDigest, of.SecretHash, of.ManageDigest
-	c.PreviousDigest, c.PreviousHash, c.PreviousUntil = of.PreviousDigest, of.PreviousHash, of.PreviousUntil
-	c.OlderSecrets = of.OlderSecrets
-	c.LastUsed, c.TotalRequests, c.Generation, c.SessionsFrom = of.LastUsed, of.TotalRequests, of.Generation, of.SessionsFrom
-	c.UpdatedAt, c.Version, c.CacheLeaseSuspendedUntil = of.UpdatedAt, of.Version, of.CacheLeaseSuspendedUntil
-	c.WorkloadBearer, c.SealedSecret, c.PreviousSealed = of.WorkloadBearer, of.SealedSecret, of.PreviousSealed
+	ClientFields.CopyPart(&c, &of, BySite)
 	return c.WithSiteLock(of.SiteLock != 0)
 }
 

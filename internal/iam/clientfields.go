@@ -19,9 +19,23 @@ func losesGrantType(old, next *Client) bool {
 	return slices.ContainsFunc(GrantTypes, func(grant string) bool { return old.AllowsGrant(grant) && !next.AllowsGrant(grant) })
 }
 
-// ClientFields classifies the fields of an existing client. The access that a change gives depends on several fields,
-// so access.MayActFor checks that. The state machine uses Revokes, so changing it for a released field needs a new
-// command version.
+func turnsConfidential(old, next ClientType) bool { return old == Public && next == Confidential }
+
+func losesRedirect(old, next *Client) bool { return losesAny(old.RedirectURIs, next.RedirectURIs) }
+
+func weighGrants(old, next *Client) (loss Loss) {
+	for _, grant := range GrantTypes {
+		if old.AllowsGrant(grant) && !next.AllowsGrant(grant) {
+			if loss = CutsAccess; grant != GrantClientCredentials && grant != GrantTokenExchange {
+				return SignsOut
+			}
+		}
+	}
+	return loss
+}
+
+// ClientFields is like UserFields, for an existing client. Whether a caller may give the access that a change gives
+// depends on several fields, so access.MayActFor checks that.
 var ClientFields = Fields[Client]{
 	{
 		Go: "ClientID", Name: "client_id", By: AtCreation | BySource,
@@ -29,7 +43,7 @@ var ClientFields = Fields[Client]{
 	},
 	{
 		Go: "Type", Name: "client_type", By: AtCreation | BySource,
-		Is: plain(func(c *Client) *ClientType { return &c.Type }),
+		Is: ordered(IsRestriction, func(c *Client) *ClientType { return &c.Type }, turnsConfidential),
 	},
 	{Go: "Name", Name: "name", By: editable, Is: plain(func(c *Client) *string { return &c.Name })},
 	{
@@ -54,135 +68,87 @@ var ClientFields = Fields[Client]{
 	},
 
 	{
-		Go:      "Active",
-		Name:    "is_active",
-		Needs:   guardsClient,
-		Audit:   "client.activity_changed",
-		Revokes: func(old, next *Client) bool { return old.Active && !next.Active },
-		By:      editable,
-		Is:      permission(func(c *Client) *bool { return &c.Active }),
+		Go: "Active", Name: "is_active", Needs: guardsClient, Audit: "client.activity_changed", Loss: CutsAccess,
+		By: editable,
+		Is: permission(func(c *Client) *bool { return &c.Active }),
 	},
 	{
-		Go:    "Trusted",
-		Name:  "is_trusted",
-		Needs: cutsOffClient,
-		Audit: "client.trust_changed",
-		When:  func(old, _ *Client) bool { return old.Trusted },
-		By:    editable,
-		Is:    permission(func(c *Client) *bool { return &c.Trusted }),
+		Go: "Trusted", Name: "is_trusted", Needs: cutsOffClient, Audit: "client.trust_changed",
+		When: func(old, _ *Client) bool { return old.Trusted }, By: editable,
+		Is: permission(func(c *Client) *bool { return &c.Trusted }),
 	},
 	{
-		Go:      "Scopes",
-		Name:    "scopes",
-		Needs:   cutsOffClient,
-		When:    losesScope,
-		Revokes: losesScope,
-		Audit:   "client.scopes_changed",
-		By:      editable,
-		Is:      grantList(func(c *Client) *[]ID { return &c.Scopes }),
+		Go: "Scopes", Name: "scopes", Needs: cutsOffClient, When: losesScope, Loss: CutsAccess,
+		Audit: "client.scopes_changed", By: editable,
+		Is: grantList(func(c *Client) *[]ID { return &c.Scopes }),
 	},
 	{
-		Go:      "Audiences",
-		Name:    "audiences",
-		Needs:   cutsOffClient,
-		Revokes: losesAudience,
-		When:    func(old, next *Client) bool { return len(old.Audiences) == 0 || losesAudience(old, next) }, // an empty list stands for the issuer
-		By:      editable,
+		Go: "Audiences", Name: "audiences", Needs: cutsOffClient, Weigh: CutsAccess.when(losesAudience),
+		When: changesAudience, By: editable,
 		Is: allowList(func(c *Client) *[]string { return &c.Audiences }).
 			losingIf(changesAudience).
 			narrowedBy(narrowAudiences),
 	},
 	{
-		Go:      "ThirdParty",
-		Name:    "first_party",
-		Needs:   cutsOffClient,
-		When:    turnsThirdParty,
-		Revokes: turnsThirdParty,
-		Audit:   "client.first_party_changed",
-		By:      editable,
-		Is:      restriction(func(c *Client) *bool { return &c.ThirdParty }),
+		Go: "ThirdParty", Name: "first_party", Needs: cutsOffClient, When: turnsThirdParty, Loss: SignsOut,
+		Audit: "client.first_party_changed", By: editable,
+		Is: restriction(func(c *Client) *bool { return &c.ThirdParty }),
 	},
 	{
-		Go:      "Asks",
-		Name:    "requestable_scopes",
-		Needs:   cutsOffClient,
-		When:    losesAsk,
-		Audit:   "client.requestable_scopes_changed",
-		Revokes: func(old, next *Client) bool { return next.ThirdParty && losesAsk(old, next) },
-		By:      editable,
-		Is:      grantList(func(c *Client) *[]string { return &c.Asks }),
+		Go: "Asks", Name: "requestable_scopes", Needs: cutsOffClient, When: losesAsk,
+		Audit: "client.requestable_scopes_changed",
+		Weigh: CutsAccess.when(func(old, next *Client) bool { return next.ThirdParty && losesAsk(old, next) }),
+		By:    editable,
+		Is:    grantList(func(c *Client) *[]string { return &c.Asks }),
 	},
 	{
-		Go:      "Grants",
-		Name:    "grant_types",
-		Needs:   cutsOffClient,
-		When:    losesGrantType,
-		Revokes: losesGrantType,
-		By:      editable,
-		Is:      plainList(func(c *Client) *[]string { return &c.Grants }).as(IsGrantList).losingIf(losesGrantType).narrowedBy(narrowGrants),
+		Go: "Grants", Name: "grant_types", Needs: cutsOffClient, When: losesGrantType, Weigh: weighGrants,
+		By: editable,
+		Is: plainList(func(c *Client) *[]string { return &c.Grants }).as(IsGrantList).
+			losingIf(losesGrantType).
+			narrowedBy(narrowGrants),
 	},
 	{
-		Go:      "RedirectURIs",
-		Name:    "redirect_uris",
-		Needs:   guardsClient,
-		Audit:   "client.redirect_uris_changed",
-		Revokes: func(old, next *Client) bool { return losesAny(old.RedirectURIs, next.RedirectURIs) },
-		By:      editable,
-		Is:      grantList(func(c *Client) *[]string { return &c.RedirectURIs }),
+		Go: "RedirectURIs", Name: "redirect_uris", Needs: guardsClient, Audit: "client.redirect_uris_changed",
+		By: editable, Weigh: SignsOut.when(losesRedirect),
+		// The default grants depend on whether there is any.
+		Is: grantList(func(c *Client) *[]string { return &c.RedirectURIs }).
+			losingIf(func(old, next *Client) bool { return losesRedirect(old, next) || losesGrantType(old, next) }).
+			narrowedBy(narrowRedirects),
 	},
 
 	{
-		Go:      "AllowedRoles",
-		Name:    "allowed_roles",
-		Needs:   guardsClient,
-		Revokes: narrowsAccess,
-		Audit:   "client.allowed_roles_changed",
-		By:      editable,
+		Go: "AllowedRoles", Name: "allowed_roles", Needs: guardsClient, Weigh: CutsAccess.when(narrowsAccess),
+		Audit: "client.allowed_roles_changed", By: editable,
 		Is: allowList(func(c *Client) *[]ID { return &c.AllowedRoles }).
 			losingIf(allowsFewerPeople).
 			narrowedBy(narrowAllowedPeople),
 	},
 	{
-		Go:      "AllowedGroups",
-		Name:    "allowed_groups",
-		Needs:   guardsClient,
-		Revokes: narrowsAccess,
-		Audit:   "client.allowed_groups_changed",
-		By:      editable,
+		Go: "AllowedGroups", Name: "allowed_groups", Needs: guardsClient, Weigh: CutsAccess.when(narrowsAccess),
+		Audit: "client.allowed_groups_changed", By: editable,
 		Is: allowList(func(c *Client) *[]ID { return &c.AllowedGroups }).
 			losingIf(allowsFewerPeople).
 			narrowedBy(nil),
 	},
 	{
-		Go:      "AdmittedRoles",
-		Name:    "admit",
-		Needs:   guardsClient,
-		Revokes: narrowsAccess,
-		Audit:   "client.admit_changed",
-		By:      editable,
-		Is:      grantList(func(c *Client) *[]ID { return &c.AdmittedRoles }),
+		Go: "AdmittedRoles", Name: "admit", Needs: guardsClient, Weigh: CutsAccess.when(narrowsAccess),
+		Audit: "client.admit_changed", By: editable,
+		Is: grantList(func(c *Client) *[]ID { return &c.AdmittedRoles }),
 	},
 	{
-		Go:      "AdmittedGroups",
-		Name:    "admit",
-		Needs:   guardsClient,
-		Revokes: narrowsAccess,
-		Audit:   "client.admit_changed",
-		By:      editable,
-		Is:      grantList(func(c *Client) *[]ID { return &c.AdmittedGroups }),
+		Go: "AdmittedGroups", Name: "admit", Needs: guardsClient, Weigh: CutsAccess.when(narrowsAccess),
+		Audit: "client.admit_changed", By: editable,
+		Is: grantList(func(c *Client) *[]ID { return &c.AdmittedGroups }),
 	},
 	{
-		Go:      "SecondFactor",
-		Name:    "second_factor",
-		Needs:   guardsClient,
-		Audit:   "client.second_factor_changed",
-		Revokes: func(old, next *Client) bool { return next.SecondFactor && !old.SecondFactor },
-		By:      editable,
-		Is:      restriction(func(c *Client) *bool { return &c.SecondFactor }),
+		Go: "SecondFactor", Name: "second_factor", Needs: guardsClient, Audit: "client.second_factor_changed",
+		Loss: CutsAccess, By: editable,
+		Is: restriction(func(c *Client) *bool { return &c.SecondFactor }),
 	},
 	{
 		Go: "Claims", Name: "claims", Needs: guardsClient, Audit: "client.claims_changed", By: editable,
-		Is: nested(func(c *Client) *[]Claim { return &c.Claims }),
+		Is: nested(func(c *Client) *[]Claim { return &c.Claims }).asRules(),
 	},
 	{
 		Go: "OpenPaths", Name: "open_paths", Needs: guardsClient, Audit: "client.open_paths_changed", By: editable,
@@ -193,117 +159,80 @@ var ClientFields = Fields[Client]{
 		// A longer route can be stricter, so every new list may take access away, and two lists can't be merged.
 		Is: allowList(func(c *Client) *[]Route { return &c.Routes }).
 			losingIf(func(_, next *Client) bool { return len(next.Routes) > 0 }).
-			narrowedBy(nil),
+			narrowedBy(narrowRoutes),
 	},
 	{
-		Go:    "KeycloakTokens",
-		Name:  "keycloak_tokens",
-		Needs: guardsClient,
-		Audit: "client.keycloak_tokens_changed",
-		By:    editable,
-		Is:    plain(func(c *Client) *bool { return &c.KeycloakTokens }),
+		Go: "KeycloakTokens", Name: "keycloak_tokens", Needs: guardsClient, Audit: "client.keycloak_tokens_changed",
+		By: editable,
+		Is: plain(func(c *Client) *bool { return &c.KeycloakTokens }),
 	},
 	{
-		Go:    "LimitRoles",
-		Name:  "limit_roles",
-		Needs: guardsClient,
-		Audit: "client.limit_roles_changed",
-		By:    editable,
-		Is:    restriction(func(c *Client) *bool { return &c.LimitRoles }),
+		Go: "LimitRoles", Name: "limit_roles", Needs: guardsClient, Audit: "client.limit_roles_changed", By: editable,
+		Is: restriction(func(c *Client) *bool { return &c.LimitRoles }).losingIf(showsFewerRoles).narrowedBy(nil),
 	},
 	{
-		Go:    "TokenRoles",
-		Name:  "token_roles",
-		Needs: guardsClient,
-		Audit: "client.token_roles_changed",
-		By:    editable,
-		Is:    grantList(func(c *Client) *[]ID { return &c.TokenRoles }),
+		Go: "TokenRoles", Name: "token_roles", Needs: guardsClient, Audit: "client.token_roles_changed", By: editable,
+		Is: allowList(func(c *Client) *[]ID { return &c.TokenRoles }).losingIf(showsFewerRoles).narrowedBy(narrowRoles),
 	},
 	{
-		Go:    "ServiceRoles",
-		Name:  "service_roles",
-		Needs: guardsClient,
-		Audit: "client.service_roles_changed",
-		By:    editable,
-		Is:    grantList(func(c *Client) *[]ID { return &c.ServiceRoles }),
+		Go: "ServiceRoles", Name: "service_roles", Needs: guardsClient, Audit: "client.service_roles_changed",
+		By: editable,
+		Is: grantList(func(c *Client) *[]ID { return &c.ServiceRoles }),
 	},
 	{
 		Go: "RoleNames", Name: "role_names", Needs: guardsClient, Audit: "client.role_names_changed", By: editable,
 		Is: plainList(func(c *Client) *[]RoleName { return &c.RoleNames }),
 	},
 	{
-		Go:    "WildcardRedirects",
-		Name:  "allow_wildcard_redirects",
-		Needs: guardsClient,
-		Audit: "client.wildcard_redirects_changed",
-		By:    editable,
-		Is:    permission(func(c *Client) *bool { return &c.WildcardRedirects }),
+		Go: "WildcardRedirects", Name: "allow_wildcard_redirects", Needs: guardsClient,
+		Audit: "client.wildcard_redirects_changed", By: editable,
+		Is: permission(func(c *Client) *bool { return &c.WildcardRedirects }),
 	},
 	{
-		Go:    "WebOrigins",
-		Name:  "web_origins",
-		Needs: guardsClient,
-		Audit: "client.web_origins_changed",
-		By:    editable,
-		Is:    grantList(func(c *Client) *[]string { return &c.WebOrigins }),
+		Go: "WebOrigins", Name: "web_origins", Needs: guardsClient, Audit: "client.web_origins_changed", By: editable,
+		Is: grantList(func(c *Client) *[]string { return &c.WebOrigins }),
 	},
 	{
-		Go:    "DefaultScopes",
-		Name:  "default_scopes",
-		Needs: guardsClient,
-		Audit: "client.default_scopes_changed",
-		By:    editable,
-		Is:    plainList(func(c *Client) *[]string { return &c.DefaultScopes }),
+		Go: "DefaultScopes", Name: "default_scopes", Needs: guardsClient, Audit: "client.default_scopes_changed",
+		By: editable,
+		Is: plainList(func(c *Client) *[]string { return &c.DefaultScopes }),
 	},
 
 	{
-		Go:    "AndroidApps",
-		Name:  "android_apps",
-		Needs: guardsClient,
-		Audit: "client.android_apps_changed",
-		By:    editable,
-		Is:    nested(func(c *Client) *[]AndroidApp { return &c.AndroidApps }),
+		Go: "AndroidApps", Name: "android_apps", Needs: guardsClient, Audit: "client.android_apps_changed",
+		By: editable,
+		Is: nested(func(c *Client) *[]AndroidApp { return &c.AndroidApps }),
 	},
 	{
 		Go: "AppleApps", Name: "apple_apps", Needs: guardsClient, Audit: "client.apple_apps_changed", By: editable,
 		Is: nested(func(c *Client) *[]AppleApp { return &c.AppleApps }),
 	},
 	{
-		Go:    "PasskeyOrigins",
-		Name:  "passkey_origins",
-		Needs: guardsClient,
-		Audit: "client.passkey_origins_changed",
-		By:    editable,
-		Is:    grantList(func(c *Client) *[]string { return &c.PasskeyOrigins }),
+		Go: "PasskeyOrigins", Name: "passkey_origins", Needs: guardsClient, Audit: "client.passkey_origins_changed",
+		By: editable,
+		Is: grantList(func(c *Client) *[]string { return &c.PasskeyOrigins }),
 	},
 
 	{
-		Go:    "InsecureRedirects",
-		Name:  "allow_insecure_redirects",
-		Needs: guardsClient,
-		Audit: "client.insecure_redirects_changed",
-		By:    editable,
-		Is:    permission(func(c *Client) *bool { return &c.InsecureRedirects }),
+		Go: "InsecureRedirects", Name: "allow_insecure_redirects", Needs: guardsClient,
+		Audit: "client.insecure_redirects_changed", By: editable,
+		Is: permission(func(c *Client) *bool { return &c.InsecureRedirects }),
 	},
 	{
 		Go: "AllowedIPs", Name: "allowed_ips", Needs: guardsClient, By: editable,
 		Is: allowList(func(c *Client) *[]string { return &c.AllowedIPs }),
 	},
 	{
-		Go:    "CacheLease",
-		Name:  "cache_lease",
-		Needs: guardsClient,
-		Audit: "client.cache_lease_changed",
-		By:    editable,
-		Is:    permission(func(c *Client) *bool { return &c.CacheLease }),
+		Go: "CacheLease", Name: "cache_lease", Needs: guardsClient, Audit: "client.cache_lease_changed", By: editable,
+		Is: plain(func(c *Client) *bool { return &c.CacheLease }),
 	},
 	{
 		Go: "AccessLifetime", Name: "access_token_lifetime", Needs: guardsClient, By: editable,
-		Is: plain(func(c *Client) *int64 { return &c.AccessLifetime }),
+		Is: lifetime(func(c *Client) *int64 { return &c.AccessLifetime }),
 	},
 	{
 		Go: "RefreshLifetime", Name: "refresh_token_lifetime", Needs: guardsClient, By: editable,
-		Is: plain(func(c *Client) *int64 { return &c.RefreshLifetime }),
+		Is: lifetime(func(c *Client) *int64 { return &c.RefreshLifetime }),
 	},
 	{
 		Go: "RatePerMinute", Name: "rate_limit_per_minute", Needs: guardsClient, By: editable,
@@ -327,15 +256,12 @@ var ClientFields = Fields[Client]{
 	},
 	{
 		Go: "BackchannelURI", Name: "backchannel_logout_uri", Needs: guardsClient, By: editable,
-		Is: plain(func(c *Client) *string { return &c.BackchannelURI }),
+		Is: credential(func(c *Client) *string { return &c.BackchannelURI }).narrowedBy(nil),
 	},
 	{
-		Go:    "KeepSessions",
-		Name:  "keep_sessions",
-		Needs: guardsClient,
-		Audit: "client.keep_sessions_changed",
-		By:    editable,
-		Is:    permission(func(c *Client) *bool { return &c.KeepSessions }),
+		Go: "KeepSessions", Name: "keep_sessions", Needs: guardsClient, Audit: "client.keep_sessions_changed",
+		By: editable,
+		Is: permission(func(c *Client) *bool { return &c.KeepSessions }),
 	},
 	{
 		Go: "WithoutPKCE", Name: "require_pkce", Needs: guardsClient, By: editable,
@@ -363,7 +289,7 @@ var ClientFields = Fields[Client]{
 	},
 	{
 		Go: "CertThumbprints", Name: "tls_client_auth_thumbprints", Needs: guardsClient, By: editable,
-		Is: grantList(func(c *Client) *[]string { return &c.CertThumbprints }),
+		Is: grantList(func(c *Client) *[]string { return &c.CertThumbprints }).as(IsCredential),
 	},
 	{
 		Go: "CertName", Name: "tls_client_auth_name", Needs: guardsClient, By: editable,
@@ -371,15 +297,18 @@ var ClientFields = Fields[Client]{
 	},
 	{
 		Go: "Protocol", Name: "protocol", By: AtCreation | BySource,
-		Is: plain(func(c *Client) *string { return &c.Protocol }),
+		Is: plain(func(c *Client) *string { return &c.Protocol }).asRules(),
 	},
 	{
 		Go: "Passwords", Name: "passwords", Needs: guardsClient, Audit: "client.passwords_changed", By: editable,
-		Is: plain(func(c *Client) *string { return &c.Passwords }),
+		Is: plain(func(c *Client) *string { return &c.Passwords }).
+			as(IsRestriction).
+			losingIf(AcceptsFewerPasswords).
+			narrowedBy(narrowPasswords),
 	},
 	{
 		Go: "RADIUS", Name: "radius", Needs: guardsClient, Audit: "client.radius_changed", By: editable,
-		Is: nested(func(c *Client) **RADIUSOptions { return &c.RADIUS }),
+		Is: nested(func(c *Client) **RADIUSOptions { return &c.RADIUS }).asRules(),
 	},
 	{Go: "Linux", Name: "linux", By: AtCreation | BySource, Is: plain(func(c *Client) *bool { return &c.Linux })},
 	{
@@ -391,28 +320,20 @@ var ClientFields = Fields[Client]{
 		Is: credential(func(c *Client) *ID { return &c.SudoGroup }).as(IsPermission),
 	},
 	{
-		Go:      "Workload",
-		Name:    "workload",
-		Needs:   guardsClient,
-		Revokes: replacesWorkload,
-		Audit:   "client.workload_changed",
-		By:      editable,
+		Go: "Workload", Name: "workload", Needs: guardsClient, Loss: CutsAccess, Audit: "client.workload_changed",
+		By: editable,
 		Is: nested(func(c *Client) **Workload { return &c.Workload }).
 			as(IsCredential).
 			losingIf(replacesWorkload).
 			narrowedBy(narrowWorkload),
 	},
 	{
-		Go:     "WorkloadBearer",
-		Name:   "workload.bearer_token",
-		Needs:  guardsClient,
-		By:     editable | BySite,
-		Secret: true,
-		Is:     plainList(func(c *Client) *[]byte { return &c.WorkloadBearer }),
+		Go: "WorkloadBearer", Name: "workload.bearer_token", Needs: guardsClient, By: editable | BySite, Secret: true,
+		Is: plainList(func(c *Client) *[]byte { return &c.WorkloadBearer }),
 	},
 	{
 		Go: "SAML", Name: "saml", Needs: guardsClient, By: editable,
-		Is: nested(func(c *Client) **SAML { return &c.SAML }),
+		Is: nested(func(c *Client) **SAML { return &c.SAML }).asRules(),
 	},
 
 	{Go: "ID", By: AtCreation, Is: plain(func(c *Client) *ID { return &c.ID })},
@@ -446,11 +367,11 @@ var ClientFields = Fields[Client]{
 	},
 	{
 		Go: "PreviousDigest", By: BySource | BySite, Secret: true,
-		Is: secretBytes(func(c *Client) *[]byte { return &c.PreviousDigest }),
+		Is: secretBytes(func(c *Client) *[]byte { return &c.PreviousDigest }).narrowedBy(narrowPreviousSecret),
 	},
 	{
 		Go: "PreviousHash", By: BySource | BySite, Secret: true,
-		Is: credential(func(c *Client) *string { return &c.PreviousHash }),
+		Is: credential(func(c *Client) *string { return &c.PreviousHash }).narrowedBy(nil),
 	},
 	{
 		Go: "PreviousUntil", By: BySource | BySite,
@@ -504,6 +425,46 @@ func narrowGrants(c, wanted *Client) {
 	both := dropMatching(GrantTypes, func(grant string) bool { return !c.AllowsGrant(grant) || !wanted.AllowsGrant(grant) })
 	if losesGrantType(c, wanted) && len(both) > 0 { // an empty list is stored as none, which allows the default ones
 		c.Grants = slices.Clone(both)
+	}
+}
+
+func narrowRedirects(c, wanted *Client) {
+	next := *c
+	if next.RedirectURIs = common(c.RedirectURIs, wanted.RedirectURIs); !losesGrantType(&next, c) {
+		*c = next
+	}
+}
+
+func narrowRoutes(c, wanted *Client) {
+	if len(c.Routes) == 0 {
+		c.Routes = wanted.Routes
+	}
+}
+
+func limitsRoles(c *Client) bool { return c.LimitRoles || len(c.TokenRoles) > 0 }
+
+func showsFewerRoles(old, next *Client) bool {
+	return limitsRoles(next) && (!limitsRoles(old) || losesAny(old.TokenRoles, next.TokenRoles))
+}
+
+func narrowRoles(c, wanted *Client) {
+	if !limitsRoles(c) {
+		c.LimitRoles, c.TokenRoles = wanted.LimitRoles, wanted.TokenRoles
+	} else if showsFewerRoles(c, wanted) {
+		c.TokenRoles = common(c.TokenRoles, wanted.TokenRoles)
+		c.LimitRoles = wanted.LimitRoles || len(c.TokenRoles) == 0
+	}
+}
+
+func narrowPreviousSecret(c, wanted *Client) {
+	if c.PreviousHash != wanted.PreviousHash || !slices.Equal(c.PreviousDigest, wanted.PreviousDigest) {
+		c.PreviousDigest, c.PreviousHash, c.PreviousUntil = nil, "", 0
+	}
+}
+
+func narrowPasswords(c, wanted *Client) {
+	if AcceptsFewerPasswords(c, wanted) && !AcceptsFewerPasswords(wanted, c) {
+		c.Passwords = wanted.Passwords
 	}
 }
 

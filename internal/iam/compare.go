@@ -17,14 +17,23 @@ const (
 	AtCreation                         // whoever creates the row
 )
 
-// Loss says how soon it must take effect that a user has lost something.
+// Loss says how soon it must take effect that a user or client has lost something.
 type Loss uint8
 
 // The losses, from the mildest. The zero Loss counts from the next sign-in, or its command ends what it must.
 const (
-	CutsAccess Loss = iota + 1 // all nodes must know of it before it is confirmed
+	CutsAccess Loss = iota + 1 // all nodes must know of it before it is confirmed, and a client's tokens end
 	SignsOut                   // it also ends sessions and tokens
 )
+
+func (l Loss) when(loses func(old, next *Client) bool) func(old, next *Client) Loss {
+	return func(old, next *Client) Loss {
+		if loses(old, next) {
+			return l
+		}
+		return 0
+	}
+}
 
 // Difference is a field in which two rows differ. A replaced value is both lost and gained, and a text is neither.
 type Difference[R any] struct {
@@ -63,7 +72,11 @@ func (f *Field[R]) differs(old, next *R) bool {
 // Loses tells whether a change has a loss of at least this weight. It reads only the fields that can have one.
 func (fields Fields[R]) Loses(old, next *R, least Loss) bool {
 	for i := range fields {
-		if f := &fields[i]; f.Loss >= least && f.differs(old, next) && f.Is.loses(old, next) {
+		f := &fields[i]
+		if f.Weigh != nil && f.Weigh(old, next) >= least {
+			return true
+		}
+		if f.Loss >= least && f.differs(old, next) && f.Is.loses(old, next) {
 			return true
 		}
 	}
@@ -126,6 +139,13 @@ func (c Comparison[R]) Lost() bool {
 // Gained tells whether any field gives access.
 func (c Comparison[R]) Gained() bool {
 	return slices.ContainsFunc(c, func(d Difference[R]) bool { return d.Gained })
+}
+
+// OnlyNarrows tells whether a change is certain to give no access, and changes no text and no credential.
+func (c Comparison[R]) OnlyNarrows() bool {
+	return !slices.ContainsFunc(c, func(d Difference[R]) bool {
+		return d.Gained || d.Is.Direction == IsText || d.Is.Direction == IsCredential
+	})
 }
 
 // Of returns the difference of the field with this Go name. It has no Field if the rows don't differ there.

@@ -19,6 +19,7 @@ const (
 	IsStartTime                        // there is no access before it
 	IsEndTime                          // there is no access after it; 0 = never
 	IsCredential                       // whoever had the old value loses access
+	IsRules                            // every change may both take and give access
 )
 
 // Meaning is a field's direction, with the functions that read and write the field without reflection.
@@ -54,6 +55,10 @@ func (m Meaning[R]) differingIf(differs func(old, next *R) bool) Meaning[R] {
 func (m Meaning[R]) as(d Direction) Meaning[R] {
 	m.Direction = d
 	return m
+}
+
+func (m Meaning[R]) asRules() Meaning[R] {
+	return m.as(IsRules).losingIf(func(_, _ *R) bool { return true })
 }
 
 func textWith[R, T any](at func(*R) *T, equal func(a, b T) bool) Meaning[R] {
@@ -111,6 +116,11 @@ func startTime[R any](at func(*R) *Time) Meaning[R] {
 }
 
 func endTime[R any](at func(*R) *Time) Meaning[R] { return ordered(IsEndTime, at, EndsLater) }
+
+// lifetime is 0 for the cluster's setting, which may be longer or shorter.
+func lifetime[R any](at func(*R) *int64) Meaning[R] {
+	return ordered(IsEndTime, at, func(old, next int64) bool { return old == 0 || next < old }).narrowedBy(nil)
+}
 
 // hold is lost when fewer administrators may lift it.
 func hold[R any](at func(*R) *Hold) Meaning[R] {

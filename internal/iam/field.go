@@ -15,8 +15,9 @@ type Field[R any] struct {
 	By Writer
 	// Secret keeps the value from being shown.
 	Secret bool
-	// Loss is the weight of a user's loss in this field.
-	Loss Loss
+	// Loss is the weight of a loss in this field. Weigh replaces it where the weight depends on other fields.
+	Loss  Loss
+	Weigh func(old, next *R) Loss
 	// Undone is the kind as which a restore lists the loss of a user's permission or restriction. It is "" if the
 	// restore needs more than the field to tell.
 	Undone UndoneKind
@@ -24,8 +25,6 @@ type Field[R any] struct {
 	Needs Need
 	// When limits Needs to some changes. If it is nil, Needs applies to all changes.
 	When func(old, next *R) bool
-	// Revokes tells whether a change invalidates issued tokens. Nil: none does.
-	Revokes func(old, next *R) bool
 	// Audit is the type of the audit entry that shows the change. "": there is only the entry for the row. For a
 	// user, only a switch can have one.
 	Audit string
@@ -89,11 +88,6 @@ func (fields Fields[R]) Permit(by Permissions, old, next *R, differences []strin
 		name = `the field "` + name + `"`
 	}
 	return need.Check(by, "Setting "+name)
-}
-
-// Revoke tells whether a change invalidates issued tokens.
-func (fields Fields[R]) Revoke(old, next *R) bool {
-	return slices.ContainsFunc(fields, func(f Field[R]) bool { return f.Revokes != nil && f.Revokes(old, next) })
 }
 
 // Without returns the elements of all that are not in some.

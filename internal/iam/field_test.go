@@ -16,9 +16,10 @@ func checkClassified[R any](t *testing.T, table iam.Fields[R]) {
 		}
 	}
 
+	isClient := reflect.TypeFor[R]() == reflect.TypeFor[iam.Client]()
 	for _, f := range table {
 		classified = append(classified, f.Go)
-		if f.Revokes != nil && f.Needs == (iam.Need{}) {
+		if isClient && (f.Loss != 0 || f.Weigh != nil) && f.Needs == (iam.Need{}) {
 			t.Errorf("%s revokes tokens, and takes no right", f.Go)
 		}
 	}

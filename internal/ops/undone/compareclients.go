@@ -24,6 +24,7 @@ func (s *step) compareClient(row store.RowChange) {
 	}
 
 	now := decode[iam.Client](s, row)
+	changed := iam.ClientFields.Compare(&was, &now)
 	lockedDown := isLockedDown(now) && !isLockedDown(was)
 	if lockedDown {
 		s.lockedDown[was.ID] = true
@@ -32,10 +33,10 @@ func (s *step) compareClient(row store.RowChange) {
 	s.setStanding(about, slices.Concat(
 		changesIf(
 			when(lockedDown, iam.UndoneLockDown),
-			when(isDisabledBy(iam.ClientFields.Compare(&was, &now)) && !lockedDown, iam.UndoneDisabling),
+			when(isDisabledBy(changed) && !lockedDown, iam.UndoneDisabling),
 		),
 		s.scopeChanges(was, now),
-		narrowing(narrowedRules(was, now)...),
+		narrowing(narrowedRules(changed)...),
 	))
 
 	// The secret stays in the row of a locked-down client, but never works again.
@@ -45,8 +46,8 @@ func (s *step) compareClient(row store.RowChange) {
 		detail   string
 	}{
 		{hasSecret(was) && (lockedDown || s.losesSecret(was, now)), iam.SlotClientSecret, "client secret"},
-		{losesKeys(was, now), iam.SlotClientKeys, "keys, certificates or workload identity"},
-		{losesToken(was, now), iam.SlotRegistrationToken, "registration token"},
+		{losesKeys(was, now, changed), iam.SlotClientKeys, "keys, certificates or workload identity"},
+		{changed.Of("ManageDigest").Lost, iam.SlotRegistrationToken, "registration token"},
 	} {
 		if credential.hasEnded {
 			s.endCredential(about, iam.UndoneChange{Kind: iam.UndoneSecret, Slot: credential.slot, Detail: credential.detail})
@@ -69,23 +70,12 @@ func (s *step) scopeChanges(was, now iam.Client) (changes []iam.UndoneChange) {
 	return changes
 }
 
-// narrowedRules names the changed fields of a client, if they let it or its users do less.
-func narrowedRules(was, now iam.Client) []string {
-	if was.Version == now.Version { // only its counters have changed
-		return nil
-	}
-
-	// These fields have changes of their own.
-	now.Active, now.Scopes, now.Trusted, now.Workload = was.Active, was.Scopes, was.Trusted, was.Workload
-
-	fewerAddresses := len(now.AllowedIPs) > 0 && (len(was.AllowedIPs) == 0 || loses(was.AllowedIPs, now.AllowedIPs))
-	fewerRights := loses(was.OpenPaths, now.OpenPaths) || loses(was.ServiceRoles, now.ServiceRoles) ||
-		(len(now.Routes) > 0 && iam.ChangesRoutes(&was, &now))
-	otherSudoers := !was.SudoGroup.IsZero() && was.SudoGroup != now.SudoGroup
-	if !iam.ClientFields.Revoke(&was, &now) && !fewerAddresses && !fewerRights && !otherSudoers {
-		return nil
-	}
-	return iam.ClientFields.Differences(&was, &now)
+// narrowedRules names the fields that let a client or its users do less, unless they have changes of their own.
+func narrowedRules(changed iam.Comparison[iam.Client]) []string {
+	return slices.DeleteFunc(slices.Clone(changed), func(d iam.Difference[iam.Client]) bool {
+		hasOwnChange := d.Go == "Active" || d.Go == "Scopes" || d.Go == "Trusted" || d.Is.Direction == iam.IsCredential
+		return !d.Lost || hasOwnChange
+	}).Names()
 }
 
 // narrowing returns one change that names what was narrowed, or none if there are no words.
@@ -109,21 +99,9 @@ func (s *step) losesSecret(was, now iam.Client) bool {
 	return isReplaced || graceIsCut || (was.AuthMethod() == iam.AuthBasic && now.AuthMethod() != iam.AuthBasic)
 }
 
-func losesKeys(was, now iam.Client) bool {
-	if was.Version == now.Version {
-		return false
-	}
-
-	otherWorkload := was.Workload != nil &&
-		(now.Workload == nil || loses(now.Workload.Identity(), was.Workload.Identity()))
-	return otherWorkload ||
-		loses(was.PublicKeys(), now.PublicKeys()) ||
-		loses(was.CertThumbprints, now.CertThumbprints) ||
-		loses(was.RADIUSSettings().Certificates, now.RADIUSSettings().Certificates) ||
-		(was.KeysURI != "" && was.KeysURI != now.KeysURI) ||
-		(was.CertName != "" && was.CertName != now.CertName)
-}
-
-func losesToken(was, now iam.Client) bool {
-	return len(was.ManageDigest) > 0 && !bytes.Equal(was.ManageDigest, now.ManageDigest)
+func losesKeys(was, now iam.Client, changed iam.Comparison[iam.Client]) bool {
+	isLost := func(field string) bool { return changed.Of(field).Lost }
+	return slices.ContainsFunc([]string{"Workload", "CertThumbprints", "KeysURI", "CertName"}, isLost) ||
+		(isLost("Keys") && loses(was.PublicKeys(), now.PublicKeys())) ||
+		loses(was.RADIUSSettings().Certificates, now.RADIUSSettings().Certificates)
 }

@@ -53,6 +53,8 @@ func TestLaterChangesAreListed(t *testing.T) {
 	temporary, suspended, rekeyed := ada, ada, app
 	temporary.MustChangePassword = true
 	suspended.Suspension.By = iam.DoubtOfProvider
+	stricter := app
+	stricter.Pushed, stricter.Name = true, "Other"
 	rekeyed.KeysURI, rekeyed.Version = "https://app.example/new", 2
 
 	for want, later := range map[string]func(*store.Tx){
@@ -64,6 +66,7 @@ func TestLaterChangesAreListed(t *testing.T) {
 		"ended: connected account at corp": func(tx *store.Tx) { tx.DeleteLink(ada.ID, item) },
 
 		"ended: keys, certificates or workload identity": func(tx *store.Tx) { tx.PutClient(rekeyed) },
+		"listed: require_pushed_authorization_requests":  func(tx *store.Tx) { tx.PutClient(stricter) },
 	} {
 		comparison := Compare(stateWith(t, chosen))
 		check(t, comparison.AddState(stateWith(t, chosen, later), false))

@@ -45,7 +45,7 @@ func (e effect) onlyEndsAccess(cmd fsm.Command) bool {
 	case *fsm.UpdateUser:
 		return c.Owner == nil && narrowsRow(e, c.User.ID, (*store.Reader).User, compareUsers)
 	case *fsm.UpdateClient:
-		return narrowsRow(e, c.Client.ID, (*store.Reader).Client, compareClients)
+		return e.narrowsClient(c.Client.ID)
 	case *fsm.PutGroup:
 		return c.Posix == iam.PosixChoice{} && narrowsRow(e, c.Group.ID, (*store.Reader).Group, compareGroups)
 	case *fsm.PutOrganization:

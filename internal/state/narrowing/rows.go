@@ -2,7 +2,6 @@ package narrowing
 
 import (
 	"reflect"
-	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -40,29 +39,13 @@ func compareUsers(d *difference, old, next *iam.User) {
 	}
 }
 
-func compareClients(d *difference, old, next *iam.Client) {
-	comparePermissions(d, &old.Active, &next.Active)
-	comparePermissions(d, &old.Trusted, &next.Trusted)
-	compareRestrictions(d, &old.SecondFactor, &next.SecondFactor)
-	compareGrants(d, &old.Scopes, &next.Scopes)
-	compareGrants(d, &old.ServiceRoles, &next.ServiceRoles)
-	compareGrants(d, &old.RedirectURIs, &next.RedirectURIs)
-	compareGrants(d, &old.OpenPaths, &next.OpenPaths)
-	compareGrants(d, &old.AdmittedRoles, &next.AdmittedRoles)
-	compareGrants(d, &old.AdmittedGroups, &next.AdmittedGroups)
-	compareAllowLists(d, &old.AllowedIPs, &next.AllowedIPs)
+func (e effect) narrowsClient(id iam.ID) bool {
+	old, _ := e.before.Client(id)
+	next, _ := e.after.Client(id)
+	iam.ClientFields.Protect(&old, &next, iam.ByAdministrator) // the other fields only follow
 
-	oldAllowed := slices.Concat(old.AllowedRoles, old.AllowedGroups)
-	nextAllowed := slices.Concat(next.AllowedRoles, next.AllowedGroups)
-	compareAllowLists(d, &oldAllowed, &nextAllowed)
-
-	ignore(&old.AllowedRoles, &next.AllowedRoles)
-	ignore(&old.AllowedGroups, &next.AllowedGroups)
-	ignore(&old.Hold, &next.Hold)
-	ignore(&old.Generation, &next.Generation)
-	ignore(&old.SessionsFrom, &next.SessionsFrom)
-	ignore(&old.UpdatedAt, &next.UpdatedAt)
-	ignore(&old.Version, &next.Version)
+	changed := iam.ClientFields.Compare(&old, &next)
+	return changed.Lost() && changed.OnlyNarrows()
 }
 
 func compareGroups(d *difference, old, next *iam.Group) {
@@ -110,14 +93,11 @@ func (d *difference) add(lost, gained bool) {
 	d.gained = d.gained || gained
 }
 
-// comparePermissions is for a switch that gives access while it is on.
-func comparePermissions(d *difference, old, next *bool) {
-	d.add(*old && !*next, *next && !*old)
+// compareRestrictions is for a switch that gives access while it is off.
+func compareRestrictions(d *difference, old, next *bool) {
+	d.add(*next && !*old, *old && !*next)
 	ignore(old, next)
 }
-
-// compareRestrictions is for a switch that gives access while it is off.
-func compareRestrictions(d *difference, old, next *bool) { comparePermissions(d, next, old) }
 
 // compareGrants is for a list in which each entry gives access.
 func compareGrants[T comparable](d *difference, old, next *[]T) {

@@ -9,6 +9,15 @@ import (
 
 // TestOnlyTwoFunctionsWriteUsers: a writer that calls PutUser itself misses the next rule that changeUser gets.
 func TestOnlyTwoFunctionsWriteUsers(t *testing.T) {
+	checkCallers(t, "PutUser", "fsm/changeuser.go: changeUser", "fsm/changeuser.go: touchUser")
+}
+
+func TestOnlyTwoFunctionsWriteClients(t *testing.T) {
+	checkCallers(t, "PutClient", "fsm/changeclient.go: changeClient", "fsm/changeclient.go: touchClient")
+}
+
+func checkCallers(t *testing.T, method string, want ...string) {
+	t.Helper()
 	var callers []string
 
 	for _, f := range sources(t) {
@@ -21,14 +30,14 @@ func TestOnlyTwoFunctionsWriteUsers(t *testing.T) {
 			if declared, ok := node.(*ast.FuncDecl); ok {
 				function = declared.Name.Name
 			}
-			if used, ok := node.(*ast.SelectorExpr); ok && used.Sel.Name == "PutUser" {
+			if used, ok := node.(*ast.SelectorExpr); ok && used.Sel.Name == method {
 				callers = append(callers, f.name+": "+function)
 			}
 			return true
 		})
 	}
 
-	if want := []string{"fsm/changeuser.go: changeUser", "fsm/changeuser.go: touchUser"}; !slices.Equal(callers, want) {
-		t.Errorf("PutUser is called by %q, want only %q", callers, want)
+	if !slices.Equal(callers, want) {
+		t.Errorf("%s is called by %q, want only %q", method, callers, want)
 	}
 }
