@@ -330,14 +330,13 @@ func TestResetPageSaysWhetherThePersonCanSignIn(t *testing.T) {
 	sent, mail := withMail(t)
 	s := newStack(t, mail)
 
-	for i, want := range []string{"You can sign in now", "Ask your administrator for help"} {
-		s.do(s.public, post("/users/password-reset/request", `{"email":"alice@example.com"}`))
-		token := sent.tokenTo(t, "Alice@example.com", resetSubject, i+1)
-		if i > 0 {
-			s.asOperator(post("/admin/users/alice/lock", ""))
-		}
+	for name, want := range map[string]string{"carol": "You can sign in now", "dora": "Ask your administrator for help"} {
+		u := iam.User{ID: iam.NewID(), Username: name, Email: name + "@example.com", Verified: true, Active: true}
+		u.PasswordHash, u.AwaitsFactor = iam.UnusableHash, name == "dora" // she needs a setup code
+		s.propose(&fsm.CreateUser{User: u})
 
-		form := url.Values{"token": {token}, "password": {newPassword + strings.Repeat("x", i)}}.Encode()
+		s.do(s.public, post("/users/password-reset/request", `{"email":"`+u.Email+`"}`))
+		form := url.Values{"token": {sent.tokenTo(t, u.Email, resetSubject, 1)}, "password": {newPassword}}.Encode()
 		if a := s.do(s.public, call{method: "POST", path: "/reset-password", form: form}); !strings.Contains(a.body, want) {
 			t.Errorf("want %q, got %d %s", want, a.status, a.body)
 		}
