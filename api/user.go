@@ -78,6 +78,10 @@ type User struct {
 	NoPassword bool `json:"no_password,omitzero"` // True if Keystone has no password for the account.
 	// Whether the person must choose a new password on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`
+	// When the person must choose a new password, according to an import. Absent if there is no such date.
+	PasswordExpiresAt time.Time `json:"password_expires_at,omitzero"`
+	// When Keystone enables the account. Only set while an import has disabled it for a ban, or until a first day.
+	DisabledUntil time.Time `json:"disabled_until,omitzero"`
 	// When the account stops working. Absent if the account does not expire.
 	ExpiresAt          *time.Time `json:"expires_at,omitzero"`
 	SetupLinkExpiresAt *time.Time `json:"setup_link_expires_at,omitzero"` // When the invitation or reset link expires. Only set while the link is unused.

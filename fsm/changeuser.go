@@ -55,6 +55,7 @@ func (c cause) has(m Meta, what consequences) bool {
 // is zero for a new user. It never refuses, because a lock-down or a suspension must pass even for the last
 // administrator: call checkChange before the command's first write.
 func changeUser(tx *store.Tx, m Meta, old, next iam.User, c cause) iam.User {
+	settleDisabledUntil(&next)
 	next.Version = m.Index
 	if c.has(m, dating) {
 		next.UpdatedAt = m.At

@@ -17,7 +17,7 @@ func (c *ImportBatch) suspends(r *store.Reader, account BlockedAccount) bool {
 	u, exists := r.User(account.ID)
 	rec, _ := r.Imported(iam.ImportUser, account.ID)
 	isNewDoubt := !rec.Suspended || (c.RowsMissing && rec.SuspendedWithRow)
-	return rec.Source == c.Source && isNewDoubt && !rec.Unreadable && (u.Active || (exists && c.SuspendDisabled)) && !u.Fed
+	return rec.Source == c.Source && isNewDoubt && !rec.Unreadable && (u.IsOrWillBeActive() || (exists && c.SuspendDisabled)) && !u.Fed
 }
 
 // ApplyBrake keeps the batch from suspending anybody if the import would exceed its limit. Whatever the rows say explicitly still applies.

@@ -82,6 +82,8 @@ func gainsOfUser(was, is iam.User) (fields []string) {
 		"PasswordChangedAt":  iam.Unusable(is.PasswordHash),
 		"LockedUntil":        is.LockedUntil > was.LockedUntil,
 		"ExpiresAt":          iam.EndsLater(was.ExpiresAt, is.ExpiresAt),
+		"DisabledUntil":      !is.Active && (was.Active || iam.EndsLater(is.DisabledUntil, was.DisabledUntil)),
+		"PasswordExpiresAt":  iam.EndsLater(was.PasswordExpiresAt, is.PasswordExpiresAt),
 		"Roles":              !lacks(was.Roles, is.Roles),
 		"Groups":             !lacks(was.Groups, is.Groups),
 		"Memberships":        !prolongs,

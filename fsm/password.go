@@ -41,7 +41,7 @@ func (p NewPassword) checkApplies(tx *store.Tx, u iam.User) error {
 // stop an account takeover.
 func (p NewPassword) set(tx *store.Tx, m Meta, u iam.User) {
 	u = u.WithHash(p.Hash, p.Remember)
-	u.PasswordChangedAt = m.At
+	u.PasswordChangedAt, u.PasswordExpiresAt = m.At, 0
 	u.MustChangePassword, u.SitePassword = p.Temporary, u.Fed
 	putChangedUser(tx, m, u)
 	tx.DeleteTicket(iam.ResetPassword, u.ID)

@@ -88,8 +88,8 @@ func disableLocalAccounts(tx *store.Tx, m Meta, ids []iam.ID) (done bool) {
 	for _, id := range ids {
 		old, _ := tx.User(id)
 		u := old
-		u.Active = false
-		if !old.Active || old.Fed || checkChange(tx, m, old, u) != nil {
+		u.Active, u.DisabledUntil = false, 0
+		if !old.IsOrWillBeActive() || old.Fed || checkChange(tx, m, old, u) != nil {
 			continue
 		}
 

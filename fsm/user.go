@@ -61,6 +61,7 @@ func checkUser(u iam.User) error {
 	for _, err := range []error{
 		iam.CheckOptionalEmail(u.Email),
 		checkMoments(moment{"expires_at", u.ExpiresAt}),
+		checkMoments(moment{"disabled_until", u.DisabledUntil}, moment{"password_expires_at", u.PasswordExpiresAt}),
 		iam.CheckText("username", u.Username, 50),
 		iam.CheckText("external_id", u.ExternalID, iam.MaxExternalID),
 		iam.CheckText("userName", u.DirectoryName, iam.MaxExternalID),

@@ -10,8 +10,8 @@ import (
 )
 
 // SignOutExpired ends the sessions of expired accounts, so that their applications are notified, and removes expired
-// memberships. An account or a membership stops counting at its end, even without this command. Invariant: each end is
-// carried out once.
+// memberships. An account or a membership stops counting at its end, even without this command. It also ends bans,
+// and makes passwords expire. Invariant: each end is carried out once.
 type SignOutExpired struct {
 	// Trusted is the leader's store.Meta.TrustedTime. Ends after that time are not carried out. If it is 0, the state's
 	// clock is trusted.
@@ -41,6 +41,7 @@ func (c *SignOutExpired) apply(tx *store.Tx, m Meta) (any, error) {
 			break
 		}
 		u = endMemberships(tx, m, u, until)
+		u = carryOutTimes(tx, m, u, until)
 		if !u.ExpiredAt(until) || u.SignedOutAtEnd == u.ExpiresAt {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -230,6 +231,14 @@ func sampleRows(r *rand.Rand, n int) []any {
 	u.Outsider = maybe(r, true)
 	if !u.Active {
 		u.Hold = maybe(r, iam.HoldLockedDown)
+	}
+
+	distant := u.CreatedAt.Add(200 * 365 * 24 * time.Hour)
+	if n%2 == 0 {
+		u.PasswordExpiresAt = distant
+	}
+	if !u.Active && u.Hold == "" {
+		u.DisabledUntil = distant
 	}
 
 	if !c.Active {

@@ -47,10 +47,14 @@ func UserIn(r *store.Reader, now iam.Time, u iam.User) api.User {
 		NoPassword:         iam.Unusable(u.PasswordHash),
 		MustChangePassword: u.MustChangePassword,
 		ExpiresAt:          TimeOrNull(u.ExpiresAt),
+		DisabledUntil:      u.DisabledUntil.Std(),
 		Fed:                u.Fed,
 		SitePassword:       u.SitePassword,
 		Blocked:            u.Blocked,
 		LeftDirectory:      u.LeftDirectory,
+	}
+	if !out.NoPassword {
+		out.PasswordExpiresAt = u.PasswordExpiresAt.Std()
 	}
 	if u.Suspended() {
 		out.SuspendedBy = u.Suspension.By.Sources()

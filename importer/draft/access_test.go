@@ -30,7 +30,7 @@ func people(t *testing.T, url string, m mapping.Mapping) (all []string, deleted 
 
 		for _, u := range b.Request.Users {
 			text := u.Username
-			if !u.Active {
+			if source.IsDisabled(&u) {
 				text = "-" + text
 			}
 			if u.Verified {
@@ -50,7 +50,7 @@ func people(t *testing.T, url string, m mapping.Mapping) (all []string, deleted 
 				text += fmt.Sprintf("{%s%s until %d}", m.Role, m.Group, m.Until.Year())
 			}
 
-			if u.Active && !u.ExpiresAt.IsZero() {
+			if !source.IsDisabled(&u) && !u.ExpiresAt.IsZero() {
 				text += fmt.Sprintf("{until %d}", u.ExpiresAt.Year())
 			}
 

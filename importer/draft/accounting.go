@@ -52,7 +52,7 @@ func (d *Draft) accountForTables(ctx context.Context, conn *pgx.Conn) (err error
 	d.nameLocalRoles()
 	for _, step := range []func(context.Context, *pgx.Conn, *survey) error{
 		d.askAboutUsers, d.planSalt, d.askAboutRestrictions, d.askAboutDoubts, d.askAboutGrants, d.askAboutUnknownColumns,
-		d.askAboutKeys, d.askAboutRowsBehindGrants, d.guardMappedLinks, d.applyDecisions, d.noteFormerMembers, d.noteUnconfirmed, d.noteNesting, d.noteExpiringPasswords,
+		d.askAboutKeys, d.askAboutRowsBehindGrants, d.guardMappedLinks, d.applyDecisions, d.noteFormerMembers, d.noteUnconfirmed, d.noteNesting,
 	} {
 		if err := step(ctx, conn, d.survey); err != nil {
 			return err
@@ -310,7 +310,7 @@ func (d *Draft) LeftOut() (names []string) {
 // accessRemarks describes the cases in which users may end up with different access than the source gives them.
 func (d *Draft) accessRemarks() (all []string) {
 	all = slices.Clone(d.remarks)
-	var open, timed []string
+	var open []string
 	for _, q := range d.questions {
 		open = append(open, q.Key)
 	}
@@ -320,23 +320,6 @@ func (d *Draft) accessRemarks() (all []string) {
 			"To decide, write a new mapping with keystone import mapping.")
 	}
 
-	endsBlock := func(rule string) bool { return rule == mapping.BlockedUntil || rule == mapping.ValidFrom }
-	for _, g := range d.Tables[schema.Users].Gates {
-		if endsBlock(g.Means.Rule) {
-			timed = append(timed, g.Column.Name)
-		}
-	}
-
-	for _, f := range d.decided {
-		if rule := d.Given.Decisions[f.key].Rule; endsBlock(rule) || (rule == mapping.Blocked && f.key == f.table.title) {
-			timed = append(timed, f.key)
-		}
-	}
-
-	if len(timed) > 0 {
-		all = append(all, "Users who are blocked for a limited time by "+naming.List(timed, 10)+" are imported as disabled. "+
-			"If a block ends after your last import or sync, enable that user yourself.")
-	}
 	return all
 }
 

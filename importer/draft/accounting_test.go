@@ -465,9 +465,8 @@ func TestMappingsThatWouldGiveAccessStop(t *testing.T) {
 	}
 }
 
-func TestWhatKeystoneWillNotEnforceIsNamed(t *testing.T) {
-	url := testsource.Database(t, threeUsers+`ALTER TABLE users ADD password_expires_at date; UPDATE users SET password_expires_at = '2990-01-01' WHERE id = 2;
-		CREATE TABLE emails AS SELECT id AS user_id, username || '@example.org' AS email, id < 3 AS verified, true AS primary FROM users`)
+func TestUnconfirmedAddressesAreNamed(t *testing.T) {
+	url := testsource.Database(t, threeUsers+`CREATE TABLE emails AS SELECT id AS user_id, username || '@example.org' AS email, id < 3 AS verified, true AS primary FROM users`)
 
 	s, err := importer.Open(t.Context(), url, olderMapping(t, url))
 	if err != nil {
@@ -475,12 +474,8 @@ func TestWhatKeystoneWillNotEnforceIsNamed(t *testing.T) {
 	}
 
 	remarks := strings.Join(s.Draft.Remarks("", false), "\n")
-	if !strings.Contains(remarks, "1 user (bob) won't expire") || !strings.Contains(remarks, "not set for 1 user (cid)") {
+	if !strings.Contains(remarks, "not set for 1 user (cid)") {
 		t.Errorf("the remarks are:\n%s", remarks)
-	}
-
-	if behind := s.Draft.StayedBehind(); !slices.Contains(behind, "future dates in users.password_expires_at") {
-		t.Errorf("stayed behind: %q", behind)
 	}
 }
 

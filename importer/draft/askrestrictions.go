@@ -292,6 +292,8 @@ func columnQuestion(ctx context.Context, conn *pgx.Conn, key, from string, a pos
 	case suspected == mapping.SecondFactor, suspected == mapping.MustChange, suspected == mapping.PasswordUntil:
 		q.Choices = choices(suspected, mapping.Blocked)
 		return q, nil
+	case a.Category == "D" && (suspected == mapping.BlockedUntil || suspected == mapping.ValidFrom):
+		q.Choices = choices(suspected, mapping.Blocked) // any other rule would let in exactly the people who are out
 	case a.Category == "D":
 		q.Choices = choices(suspected, mapping.Blocked, mapping.Allowed, mapping.ValidUntil, mapping.BlockedUntil)
 	case suspected == mapping.OneOf && a.Category != "B":

@@ -9,7 +9,6 @@ import (
 
 	"github.com/keystone-auth/keystone/importer/internal/naming"
 	"github.com/keystone-auth/keystone/importer/mapping"
-	"github.com/keystone-auth/keystone/importer/postgres"
 	"github.com/keystone-auth/keystone/importer/schema"
 	"github.com/keystone-auth/keystone/importer/source"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -178,32 +177,6 @@ func (d *Draft) noteUnconfirmed(ctx context.Context, conn *pgx.Conn, _ *survey) 
 		if who.count > 0 {
 			d.remarks = append(d.remarks, fmt.Sprintf("The column %s is not set for %s, who can still sign in. If your application keeps such users out, add --answer %s.%[1]s=allowed.",
 				a.Name, who, d.titleOf(users)))
-		}
-	}
-	return nil
-}
-
-// noteExpiringPasswords names the users whose passwords expire later, because Keystone has no such date for a single user.
-func (d *Draft) noteExpiringPasswords(ctx context.Context, conn *pgx.Conn, v *survey) error {
-	users := d.Tables[schema.Users]
-	dates := slices.DeleteFunc(slices.Clone(d.decided), func(f fact) bool { return d.Given.Decisions[f.key].Rule != mapping.PasswordUntil })
-	for _, g := range users.Gates {
-		if g.Means.Rule == mapping.PasswordUntil {
-			from := fmt.Sprintf("(SELECT %s, %s FROM %s) u", personColumns(users), postgres.Quote(g.Column.Name), users.SQL())
-			dates = append(dates, fact{key: v.tables[0].title + "." + g.Column.Name, from: from, value: g.Column})
-		}
-	}
-
-	for _, f := range dates {
-		who, err := countPeople(ctx, conn, f.from, source.InstantOf(f.value)+" BETWEEN now() AND '9999-01-01' AND NOT "+personIdle)
-		if err != nil {
-			return err
-		}
-
-		if who.count > 0 {
-			d.remarks = append(d.remarks, fmt.Sprintf("Keystone does not store the future dates in %s, so the passwords of %s won't expire after your last import or sync. "+
-				"To let all passwords expire, set PASSWORD_MAX_AGE_DAYS.", f.key, who))
-			d.unstored = append(d.unstored, "future dates in "+f.key)
 		}
 	}
 	return nil

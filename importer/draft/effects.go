@@ -18,6 +18,12 @@ func gateIf(condition, rule string) source.Gate {
 	return source.Gate{Column: postgres.Column{Type: "boolean", Category: "B", Expression: condition}, Means: mapping.Access{Rule: rule}}
 }
 
+// gateAt returns a gate whose value is the SQL for a time.
+func gateAt(instant, rule string) source.Gate {
+	column := postgres.Column{Type: "timestamp with time zone", Category: "D", Expression: instant}
+	return source.Gate{Column: column, Means: mapping.Access{Rule: rule}}
+}
+
 // effectsOf returns the gates that stand for one of the table's gates in a mapping.
 func effectsOf(t *source.Table, g source.Gate) []source.Gate {
 	condition, _ := g.SQL()
@@ -27,8 +33,8 @@ func effectsOf(t *source.Table, g source.Gate) []source.Gate {
 	switch rule := g.Means.Rule; {
 	case rule == mapping.BlockedUntil && blockedFlag(t, g) != nil:
 		return nil
-	case rule == mapping.Blocked && whileBlocked(g, condition, t.Gates) != condition:
-		return []source.Gate{gateIf(whileBlocked(g, condition, t.Gates), rule)}
+	case rule == mapping.Blocked && endOfBlock(g, t.Gates) != "":
+		return []source.Gate{gateAt("(CASE WHEN "+condition+" THEN "+endOfBlock(g, t.Gates)+" END)", mapping.BlockedUntil)}
 	case alsoVerifies(g):
 		value := g.Column
 		value.Name, value.Expression = "", g.Name()
@@ -86,15 +92,14 @@ func saysDeleted(g source.Gate) string {
 	return "coalesce(lower(btrim(" + g.Name() + "::text)), '') IN (" + postgres.Literals(words) + ")"
 }
 
-// whileBlocked limits a block to its end time, if another column has that time, as ban_expires does for banned.
-func whileBlocked(g source.Gate, condition string, gates []source.Gate) string {
+// endOfBlock returns the SQL for the end of a block if another column has it, as ban_expires does for banned.
+func endOfBlock(g source.Gate, gates []source.Gate) string {
 	for _, other := range gates {
 		if other.Means.Rule == mapping.BlockedUntil && stem(other.Column.Name) == stem(g.Column.Name) {
-			until, _ := other.SQL()
-			return "(" + condition + " AND (" + other.Name() + " IS NULL OR " + until + "))"
+			return "CASE WHEN " + other.Name() + " IS NULL THEN 'infinity' ELSE " + source.InstantOf(other.Column) + " END"
 		}
 	}
-	return condition
+	return ""
 }
 
 // blockedFlag returns the flag column that belongs to a block's end time, or nil.

@@ -29,6 +29,7 @@ type fact struct {
 	value     postgres.Column
 	isSetting bool   // the value is a text that may stand for any type
 	column    string // the column that holds the value; "" for a fact about a whole row
+	end       string // of a fact about a whole row: the SQL for the time at which it ends, if the table has one
 }
 
 func (r *related) columnFact(column string) fact {
@@ -37,13 +38,15 @@ func (r *related) columnFact(column string) fact {
 
 // rowFact returns a fact that is true for the rows that have neither ended nor been lifted.
 func (r *related) rowFact() fact {
-	var over []string
+	var over, ends []string
+	endsAt := func(at string) { ends = append(ends, "CASE WHEN "+at+" > now() THEN "+at+" END") }
 	for _, column := range r.columns {
 		a := r.value(column)
 		rule, clear := guessAccess(a)
 		switch created := r.value(nearest("created_at", r.columns)); {
 		case a.Type == "interval" && hasWord(column, "duration") && isDate(created):
 			over = append(over, fmt.Sprintf("coalesce(%[1]s > '0' AND %[1]s < now() - %[2]s, false)", a.Expression, source.InstantOf(created)))
+			endsAt(source.InstantOf(created) + " + " + a.Expression)
 			continue
 		case nameIs(liftedName, column):
 			if isSet, ok := (source.Gate{Column: a, Means: mapping.Access{Rule: mapping.Blocked}}).SQL(); ok { // a future time has lifted nothing yet
@@ -54,6 +57,7 @@ func (r *related) rowFact() fact {
 			continue
 		case rule == mapping.BlockedUntil, rule == mapping.ValidUntil:
 			over = append(over, "coalesce("+source.InstantOf(a)+" BETWEEN '1971-01-01' AND now(), false)")
+			endsAt(source.InstantOf(a))
 			continue
 		case (rule == mapping.Blocked || rule == mapping.Allowed) && a.Category == "B" && !hasWord(column, "expired", "archived", "closed"):
 			over = append(over, a.Expression+" IS FALSE")
@@ -67,8 +71,14 @@ func (r *related) rowFact() fact {
 		}
 	}
 
+	var end string
+	if len(ends) > 0 {
+		end = "coalesce(least(" + strings.Join(ends, ", ") + "), 'infinity')"
+	}
+
 	return fact{
 		key:   r.title,
+		end:   end,
 		table: r,
 		from:  r.from,
 		value: postgres.Column{Name: r.name, Type: "boolean", Category: "B", Expression: "(NOT " + postgres.AnyOf(over) + ")"},
@@ -271,21 +281,37 @@ func (d *Draft) restrict(f fact, means mapping.Access) error {
 	}
 
 	d.concludeRestriction(f, g, exists, condition)
-	condition = fmt.Sprintf("%s (SELECT FROM (SELECT %s FROM %s WHERE %s) AS found WHERE %[2]s = %[5]s)", exists, source.PersonID, f.from, condition, users.Column("id"))
 
-	switch means.Rule {
-	case mapping.Deleted, mapping.SecondFactor, mapping.MustChange:
-		d.addGates(users, gateIf(condition, means.Rule))
-	case mapping.Verified:
-		d.addGates(users, gateIf("NOT "+condition, mapping.Verified))
-	case mapping.PasswordUntil:
-		d.addGates(users, gateIf(condition, mapping.MustChange))
+	ofUser := func(value, condition string) string {
+		const rows = "FROM (SELECT %s, %s AS at FROM %s WHERE %s) AS found WHERE %[1]s = %[5]s"
+		return fmt.Sprintf(rows, source.PersonID, value, f.from, condition, users.Column("id"))
+	}
+	// EXISTS comes first, because PostgreSQL answers it for all users at once.
+	timeOf := func(aggregate, value, condition string) string {
+		const ifAny = "(CASE WHEN EXISTS (SELECT %s) THEN (SELECT %s(at) %[1]s) END)"
+		return fmt.Sprintf(ifAny, ofUser(value, condition), aggregate)
+	}
+	holds, at := exists+" (SELECT "+ofUser("1", condition)+")", source.InstantOf(g.Column)
+
+	switch rule := means.Rule; {
+	case rule == mapping.Deleted, rule == mapping.SecondFactor, rule == mapping.MustChange:
+		d.addGates(users, gateIf(holds, rule))
+	case rule == mapping.Verified:
+		d.addGates(users, gateIf("NOT "+holds, rule))
+	case rule == mapping.PasswordUntil:
+		d.addGates(users, gateAt(timeOf("min", at, at+" IS NOT NULL"), rule))
+	case rule == mapping.ValidUntil:
+		d.addGates(users, gateAt(timeOf("min", "coalesce("+at+", '-infinity')", condition), rule))
+	case means.IsTimed():
+		d.addGates(users, gateAt(timeOf("max", "coalesce("+at+", 'infinity')", condition), rule))
+	case rule == mapping.Blocked && f.end != "":
+		d.addGates(users, gateAt(timeOf("max", f.end, condition), mapping.BlockedUntil))
 	default:
-		d.addGates(users, gateIf(condition, mapping.Blocked))
+		d.addGates(users, gateIf(holds, mapping.Blocked))
 	}
 
 	if means.Rule == mapping.ValidUntil {
-		d.inMemory.Ends = append(d.inMemory.Ends, "SELECT "+source.PersonID+" AS user_id, "+source.InstantOf(g.Column)+" AS until FROM "+f.from)
+		d.inMemory.Ends = append(d.inMemory.Ends, "SELECT "+source.PersonID+" AS user_id, "+at+" AS until FROM "+f.from)
 	}
 	return nil
 }

@@ -65,6 +65,11 @@ func (d *Draft) concludeRestriction(f fact, g source.Gate, exists, condition str
 		sql = strings.TrimPrefix(sql, "NOT ")
 	case mapping.Allowed, mapping.OneOf:
 		rule = mapping.Blocked
+	case mapping.Blocked:
+		if f.end != "" {
+			rule = mapping.BlockedUntil
+			sql = "CASE WHEN " + sql + " THEN (SELECT max(" + f.end + ")" + from + " AND " + condition + ") END"
+		}
 	}
 
 	d.conclude(schema.Users, rule, sql)

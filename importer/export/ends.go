@@ -11,14 +11,19 @@ import (
 
 // lostEnds are the accounts, roles and passwords that end in Keystone, but not in the documented tables.
 type lostEnds struct {
-	expiring, temporary, provided, dependent, passwords []string
+	expiring, temporary, provided, dependent, passwords, banned []string
 }
 
 func (l *lostEnds) add(s *State, u iam.User) {
 	ending, given := s.endingRoles(u) // also of a disabled account, which somebody may enable there
 	l.temporary = append(l.temporary, ending...)
 	l.provided = append(l.provided, given...)
-	if exported, _ := WithExportedStanding(s.Reader, &u); !exported.Active || s.isClosedByTerms(exported) {
+
+	exported, _ := WithExportedStanding(s.Reader, &u)
+	if exported.DisabledUntil != 0 {
+		l.banned = append(l.banned, u.Username+untilText(u.DisabledUntil))
+	}
+	if !exported.Active || s.isClosedByTerms(exported) {
 		return
 	}
 
@@ -28,7 +33,7 @@ func (l *lostEnds) add(s *State, u iam.User) {
 	if access.OwnerOf(s.Reader, u).IsDirectory() {
 		l.dependent = append(l.dependent, u.Username)
 	}
-	if u.MustChangePassword {
+	if u.MustChangePassword || u.PasswordExpiresAt != 0 {
 		l.passwords = append(l.passwords, u.Username)
 	}
 }
@@ -42,6 +47,7 @@ func (l *lostEnds) describe(s *State) (notes []string) {
 	// The lists with dates are complete, because somebody has to act on each date.
 	note("the table users has no expiry dates, so these accounts stay open in another system, without roles",
 		l.expiring, len(l.expiring))
+	note("another system does not enable these accounts by itself", l.banned, len(l.banned))
 	note("the table user_roles can't say when a role ends, so it leaves these out", l.temporary, len(l.temporary))
 	note("another system keeps these roles after their provider has ended them", l.provided, len(l.provided))
 	note("another system keeps these accounts open after their directory has ended them", l.dependent, naming.MostNamed)

@@ -21,6 +21,9 @@ func WithExportedStanding(r *store.Reader, u *iam.User) (_ *iam.User, suspended 
 
 	u = new(*u)
 	u.Active = false
+	if rest.Active = true; access.StandingOf(access.Moment{State: r}, rest).Status != access.Admitted {
+		u.DisabledUntil = 0 // the other cluster would let the person in at that time
+	}
 	if u.Blocked { // which only an administrator lifts
 		u.Hold = cmp.Or(u.Hold, iam.HoldDisabled)
 	}

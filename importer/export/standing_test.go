@@ -41,6 +41,17 @@ func TestExportFollowsTheStanding(t *testing.T) {
 	})
 }
 
+func TestExportEndsABanOnlyIfNothingElseKeepsTheUserOut(t *testing.T) {
+	testorg.New(t).Read(func(m access.Moment) {
+		for doubt, want := range map[iam.Doubt]iam.Time{0: 5, iam.DoubtOfImport: 0} {
+			u := iam.User{ID: iam.NewID(), DisabledUntil: 5, Suspension: iam.Suspension{By: doubt, Since: iam.Time(doubt)}}
+			if exported, _ := WithExportedStanding(m.State, &u); exported.Active || exported.DisabledUntil != want {
+				t.Errorf("with the doubt %d: %+v", doubt, exported)
+			}
+		}
+	})
+}
+
 func TestExportNamesTheOwner(t *testing.T) {
 	org := testorg.New(t)
 	acme := iam.Provider{ID: iam.NewID(), Name: "renamed", Title: "Acme", Kind: iam.ProviderOIDC, ClientID: "keystone"}

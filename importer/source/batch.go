@@ -3,6 +3,7 @@ package source
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer/schema"
@@ -67,7 +68,7 @@ func (b *Batch) Add(r *Row, size int, twins map[string]string) {
 		b.Notes = append(b.Notes, api.ImportNote{
 			Kind:    b.Kind,
 			ID:      r.Name(),
-			Name:    r.label(),
+			Name:    r.Label(),
 			Outcome: api.ImportRefused,
 			Field:   r.Field,
 			Reason:  r.Reason,
@@ -81,7 +82,7 @@ func (b *Batch) Add(r *Row, size int, twins map[string]string) {
 		b.Notes = append(b.Notes, api.ImportNote{
 			Kind:    b.Kind,
 			ID:      r.Name(),
-			Name:    r.label(),
+			Name:    r.Label(),
 			Outcome: api.ImportKept,
 			Field:   n.Field,
 			Reason:  n.Message,
@@ -93,7 +94,7 @@ func (b *Batch) Add(r *Row, size int, twins map[string]string) {
 		b.Notes = append(b.Notes, api.ImportNote{
 			Kind:    b.Kind,
 			ID:      r.Name(),
-			Name:    r.label(),
+			Name:    r.Label(),
 			Outcome: api.ImportKept,
 			Field:   named.Name,
 			Reason:  fmt.Sprintf("%d of the assigned %s do not exist in the source, and are left out", r.unknown, named.Name),
@@ -168,5 +169,6 @@ type RowID struct{ Kind, ID string }
 
 // IsDisabled tells whether the row says beyond doubt that its user can't sign in.
 func IsDisabled(u *api.ImportUser) bool {
-	return !u.Active && !u.Suspended && !slices.Contains(u.UnreadableFields, "is_active")
+	hasExpired := !u.ExpiresAt.IsZero() && u.ExpiresAt.Before(time.Now())
+	return hasExpired || (!u.Active && !u.Suspended && !slices.Contains(u.UnreadableFields, "is_active"))
 }

@@ -89,7 +89,7 @@ func (r *Row) extendUser(u *api.ImportUser) {
 	r.decode("details", r.extension.Details, &more)
 	u.UserDetails = more.UserDetails
 	r.readOrganization(u)
-	u.Active = u.Active || (more.ClosedByTerms && !r.out)
+	u.Active = u.Active || more.ClosedByTerms
 	if more.SuperuserUntilExpiry && !more.ExpiresAt.IsZero() && r.Table.Reads("is_superuser") && !r.Table.Elsewhere {
 		u.Superuser = true
 	}

@@ -173,6 +173,7 @@ func (t *Table) Guard(gates []Gate) {
 
 	t.Gone, t.Out, t.unverified = postgres.AnyOf(gone), postgres.AnyOf(out), postgres.AnyOf(unverified)
 	t.needsFactor, t.mustChange = postgres.AnyOf(needsFactor), postgres.AnyOf(mustChange)
+	t.planTimes()
 }
 
 // NeedsPollingForTime explains why a sync can't replicate a table that has a timed gate.

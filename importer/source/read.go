@@ -294,11 +294,12 @@ func (r *Reader) Collect(ctx context.Context, conn *pgx.Conn, t *Table, sql stri
 
 		says := func(i int) bool { return string(values[len(t.Columns)+i]) == "t" }
 		one.Gone = says(0)
-		one.out = says(1)
+		one.out, one.outUntil = values[len(t.Columns)+1] != nil, readEnd(values[len(t.Columns)+1])
 		one.unverified = says(2)
 		one.needsFactor = says(3)
 		one.mustChange = says(4)
 		one.unknownStatus = says(5)
+		one.passwordEnd = readEnd(values[len(t.Columns)+6])
 		for _, value := range values[len(values)-len(t.Named):] {
 			one.namedValues = append(one.namedValues, string(value))
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -45,7 +46,7 @@ func (r *Reader) doubtOrganizations(ctx context.Context, conn *pgx.Conn, t *Tabl
 			// Only the last of these rows has got the roles and groups.
 			isOut := one.out
 			*one = *byID[id]
-			one.out = one.out || isOut
+			one.out, one.outUntil = one.out || isOut, time.Time{}
 		}
 
 		if reason != "" {

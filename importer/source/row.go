@@ -41,6 +41,7 @@ type Row struct {
 
 	Gone, out, unverified   bool             // results of the table's gate conditions
 	needsFactor, mustChange bool             // what columns demand of a user
+	outUntil, passwordEnd   time.Time        // see planTimes
 	unknownStatus           bool             // see byStatusWords
 	hadFactor               bool             // an old export's audit log shows a second factor
 	notes                   []iam.FieldError // about values that were changed or left out
@@ -346,7 +347,7 @@ func (r *Row) User() api.ImportUser {
 		ExternalID:        r.key(),
 		PasswordHash:      r.passwordHash(),
 		ProfileChange:     r.profile(),
-		Active:            r.flag("is_active", true) && !r.out,
+		Active:            r.flag("is_active", true),
 		Verified:          r.verified(),
 		Superuser:         r.superuser(),
 		Roles:             r.names,
@@ -361,6 +362,7 @@ func (r *Row) User() api.ImportUser {
 
 	r.logins(&u)
 	r.extendUser(&u)
+	r.addTimes(&u)
 	u.Active = r.doubtStatus(u.Active)
 	u.UnreadableFields = r.guessed
 	u.HasFactor = u.HasFactor || r.hadFactor

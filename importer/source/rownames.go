@@ -4,19 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer/schema"
 )
 
-// label is the name by which people know a row. Reports leave email addresses out.
-func (r *Row) label() string {
+// Label is the name by which people know a row. It is an email address only if that becomes the username.
+func (r *Row) Label() string {
 	if r.Table.Spec == schema.APIKeys {
 		return r.KeyLabel()
 	}
 
-	for _, field := range []string{"username", "client_id", "name"} {
+	for _, field := range []string{"username", "client_id", "name", "email"} {
 		if text, _ := r.Value(field); text != "" {
 			return strings.ToValidUTF8(fmt.Sprintf("%.100s", text), "?")
 		}
@@ -29,7 +30,7 @@ func (b *Batch) labels() map[RowID]string {
 	labels := map[RowID]string{}
 	maps.Copy(labels, b.keyLabels)
 
-	for _, u := range b.Request.Users {
+	for _, u := range slices.Concat(b.Request.RefusedUsers, b.Request.Users) {
 		labels[RowID{schema.Users.Kind, u.ID}] = u.Username
 	}
 

@@ -29,6 +29,7 @@ type Table struct {
 	Gates                   []Gate // columns that keep somebody out
 	Gone, Out, unverified   string // the gates as SQL conditions
 	needsFactor, mustChange string // likewise
+	outUntil, passwordEnd   string // see planTimes
 	Timed                   string // a gate column that depends on the current time, if any
 
 	unknownStatus []string // SQL conditions for the users whose status is unclear
@@ -95,7 +96,8 @@ func (t *Table) Selected() string {
 		}
 	}
 
-	names = append(names, t.Gone, t.Out, t.unverified, t.needsFactor, t.mustChange, postgres.AnyOf(t.unknownStatus))
+	names = append(names, t.Gone, t.outUntil, t.unverified, t.needsFactor, t.mustChange, postgres.AnyOf(t.unknownStatus))
+	names = append(names, t.passwordEnd)
 	for _, f := range t.Named {
 		names = append(names, f.sql())
 	}

@@ -3,9 +3,13 @@ package source
 import (
 	"fmt"
 	"strings"
+	"time"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer/mapping"
 	"github.com/keystone-auth/keystone/importer/postgres"
+	"github.com/keystone-auth/keystone/importer/schema"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // AsTimed converts the value to the type that the rule needs. A text that is not a valid time counts as the most
@@ -54,6 +58,57 @@ func EarliestEnd(gates []Gate) string {
 		}
 	}
 	return "least(" + strings.Join(all, ", ") + ")"
+}
+
+// planTimes writes the SQL for two times of a row: until when its gates keep it out, and when its password expires.
+// The first is null if no gate does, and infinity if one of them has no end. The second is null once it has passed.
+func (t *Table) planTimes() {
+	outUntil, passwordEnd := []string{"NULL::timestamptz"}, []string{"NULL::timestamptz"}
+	for _, g := range t.Gates {
+		closed, _ := g.SQL()
+		at, end := InstantOf(g.Column), "timestamptz 'infinity'"
+
+		switch g.Means.Rule {
+		case mapping.Deleted, mapping.Verified, mapping.SecondFactor, mapping.MustChange:
+			continue
+		case mapping.PasswordUntil:
+			passwordEnd = append(passwordEnd, "CASE WHEN NOT "+closed+" THEN "+at+" END")
+			continue
+		case mapping.BlockedUntil, mapping.ValidFrom:
+			end = "coalesce(" + at + ", " + end + ")"
+		case mapping.ValidUntil:
+			if t.Spec == schema.Users { // the expiry keeps them out, if readEnd can read it
+				closed += " AND coalesce(" + at + " < '1971-01-02', true)"
+			}
+		}
+
+		if t.Spec == schema.Users || t.Spec == schema.Clients {
+			outUntil = append(outUntil, "CASE WHEN "+closed+" THEN "+end+" END")
+		}
+	}
+
+	t.outUntil = "greatest(" + strings.Join(outUntil, ", ") + ")"
+	t.passwordEnd = "least(" + strings.Join(passwordEnd, ", ") + ")"
+}
+
+// addTimes gives a user the times of the gates. u must not be disabled by those gates yet.
+func (r *Row) addTimes(u *api.ImportUser) {
+	if iam.EndsLater(iam.TimeOf(u.PasswordExpiresAt), iam.TimeOf(r.passwordEnd)) {
+		u.PasswordExpiresAt = r.passwordEnd
+	}
+
+	switch {
+	case u.Active && r.out:
+		u.Active, u.DisabledUntil = false, r.outUntil
+	case u.Active:
+		u.DisabledUntil = time.Time{}
+	case r.out && iam.EndsLater(iam.TimeOf(r.outUntil), iam.TimeOf(u.DisabledUntil)): // an export has a time too
+		u.DisabledUntil = r.outUntil
+	}
+
+	if r.unknownStatus {
+		u.DisabledUntil = time.Time{}
+	}
 }
 
 // AnyClosed returns the SQL condition that at least one of the gates is closed.

@@ -2,6 +2,7 @@ package verify
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
@@ -21,6 +22,22 @@ func (v *verifier) lock(f *findings, s *api.ImportUser, here *iam.User) {
 		f.movedOn = true
 	default:
 		v.moves(f, "locked_until", s.LockedUntil, ours)
+	}
+}
+
+// settleTimes accepts what the cluster has done because a time of the source has passed.
+func (v *verifier) settleTimes(s *api.ImportUser, here *iam.User) {
+	now := max(v.now.Now, iam.Now())
+	hasPassed := func(at time.Time) bool { return !at.IsZero() && iam.TimeOf(at) <= now }
+
+	if hasPassed(s.DisabledUntil) && here.DisabledUntil == 0 {
+		s.Active, s.DisabledUntil = true, time.Time{}
+	}
+	if hasPassed(s.PasswordExpiresAt) && here.PasswordExpiresAt == 0 {
+		s.MustChangePassword, s.PasswordExpiresAt = s.MustChangePassword || here.MustChangePassword, time.Time{}
+	}
+	if hasPassed(s.ExpiresAt) && here.ExpiredAt(now) && !v.exported { // earlier imports have disabled such a user
+		s.Active = s.Active && here.Active
 	}
 }
 
@@ -75,6 +92,7 @@ func (v *verifier) liftedRestrictions(f *findings, s *api.ImportUser, here *iam.
 	hadExpiry, hadToChange := fsm.HadRestrictions(record)
 	f.differ("expires_at", hadExpiry && s.ExpiresAt.IsZero() && here.ExpiresAt != 0)
 	f.differ("must_change_password", hadToChange && !s.MustChangePassword && here.MustChangePassword)
+	f.differ("disabled_until", !s.Active && s.DisabledUntil.IsZero() && here.DisabledUntil != 0)
 	needsFactor := s.AwaitsFactor || s.HasFactor || len(s.Apps) > 0
 	f.differ("awaits_second_factor", !v.exported && record.AwaitsFactor && here.AwaitsFactor && !needsFactor)
 }

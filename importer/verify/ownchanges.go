@@ -129,7 +129,12 @@ func (v *verifier) acceptOwnChangesOfClient(f *findings, s *api.ImportClient, he
 // onlyAtSource counts a row that the cluster lacks. An import does not bring back a row that was deleted in Keystone.
 func (v *verifier) onlyAtSource(kind iam.ImportKind, id iam.ID) {
 	if v.o.Strict || !fsm.WasDeletedHere(v.now.Reader, v.o.Name, fsm.ImportedKey{Kind: kind, ID: id}) {
-		v.add(id.String(), OnlyAtSource, "")
+		reason := ""
+		if _, isTaken := v.now.UserByUsername(v.name); isTaken && kind == iam.ImportUser {
+			reason = "the username belongs to another user"
+		}
+
+		v.add(id.String(), OnlyAtSource, reason)
 		return
 	}
 

@@ -94,6 +94,7 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 
 	asAtSource := *s
 	v.countUser(s, *here)
+	v.settleTimes(s, here)
 	v.acceptRenamed("username", &s.Username, here.Username, here.ID)
 
 	if v.acceptRenamed("email", &s.Email, here.Email, here.ID) {

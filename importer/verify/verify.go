@@ -85,7 +85,7 @@ const (
 	Unrepresentable = "cannot be imported"
 )
 
-// Difference is a row that differs between the source and the cluster. It names the fields, but never includes their values.
+// Difference is a row that differs between the source and the cluster. It names the row and the fields, and includes no other value.
 type Difference struct {
 	Kind   string   `json:"kind"`
 	ID     string   `json:"id"` // at the source, or in the cluster if only the cluster has the row
@@ -93,6 +93,7 @@ type Difference struct {
 	Fields []string `json:"fields,omitempty"` // which are different
 	Reason string   `json:"reason,omitempty"` // why it cannot be imported
 	Key    string   `json:"key,omitempty"`    // the row's key in the source, if that differs from ID
+	Name   string   `json:"name,omitempty"`   // the username or client_id
 }
 
 // findings is the result of comparing two rows.
@@ -119,7 +120,7 @@ type verifier struct {
 	sourceRoles map[iam.ID]bool
 	// otherImports tells by the name of an import whether its rows are from another source.
 	otherImports func(name string) bool
-	key          string         // of the current row; see Difference.Key
+	key, name    string         // of the current row; see Difference
 	uncompared   map[string]int // counts for Verification.NotCompared
 
 	exported, detailed bool // see Source
@@ -131,7 +132,7 @@ type verifier struct {
 }
 
 func (v *verifier) begin(kind string) {
-	v.key = ""
+	v.key, v.name = "", ""
 	v.report.Kinds = append(v.report.Kinds, Kind{Kind: kind})
 	v.kind = &v.report.Kinds[len(v.report.Kinds)-1]
 }
@@ -154,7 +155,7 @@ func (v *verifier) add(id, what, reason string, fields ...string) {
 		return
 	}
 
-	d := Difference{Kind: v.kind.Kind, ID: id, What: what, Fields: fields, Reason: reason}
+	d := Difference{Kind: v.kind.Kind, ID: id, What: what, Fields: fields, Reason: reason, Name: v.name}
 	if v.key != id {
 		d.Key = v.key
 	}
@@ -203,7 +204,7 @@ func (v *verifier) here(kind iam.ImportKind, id iam.ID) {
 	}
 
 	if brought || v.o.Strict {
-		v.key = cmp.Or(v.names[id], u.ExternalID, c.ClientID)
+		v.key, v.name = cmp.Or(v.names[id], u.ExternalID, c.ClientID), cmp.Or(u.Username, c.ClientID)
 		v.add(id.String(), OnlyInCluster, "")
 		v.key = ""
 		return
@@ -349,7 +350,7 @@ func oneByOne[S, T any](ctx context.Context, v *verifier, what iam.ImportKind, s
 
 		v.kind.Source++
 		v.tell()
-		v.key = s.key
+		v.key, v.name = s.key, s.name
 		row, here := k.Get(v.now.Reader, s.id)
 		if _, twice := seen[s.id]; here && !twice {
 			seen[s.id] = struct{}{}
@@ -412,7 +413,7 @@ func rowsOf[S any](ctx context.Context, r *source.Reader, s *schema.Table, read 
 					continue // if the cluster still has it, the scan of the cluster reports that
 				}
 
-				found := sourced[S]{row: read(one), key: one.Name()}
+				found := sourced[S]{row: read(one), key: one.Name(), name: one.Label()}
 				found.id = one.Table.IDOf(one.Table.Spec, after)
 				if one.Reason != "" {
 					found.problem = &Difference{ID: one.Name(), Fields: []string{one.Field}, Reason: one.Reason}
@@ -433,6 +434,7 @@ func rowsOf[S any](ctx context.Context, r *source.Reader, s *schema.Table, read 
 type sourced[S any] struct {
 	id      iam.ID
 	key     string // at the source
+	name    string
 	row     S
 	problem *Difference // why it cannot be imported
 }
@@ -458,7 +460,7 @@ func join[S, T any](ctx context.Context, v *verifier, kind iam.ImportKind, sourc
 		v.kind.Source++
 		v.tell()
 
-		if s.problem != nil { // the problem may be the ID itself
+		if v.name = s.name; s.problem != nil { // the problem may be the ID itself
 			v.add(s.problem.ID, Unrepresentable, s.problem.Reason, s.problem.Fields...)
 			if s.id.IsZero() {
 				continue
@@ -476,6 +478,7 @@ func join[S, T any](ctx context.Context, v *verifier, kind iam.ImportKind, sourc
 			row, more = next()
 		}
 
+		v.name = s.name
 		if !more || idOf(&row) != s.id {
 			if s.problem == nil {
 				v.onlyAtSource(kind, s.id)

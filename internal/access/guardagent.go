@@ -342,7 +342,7 @@ func onlyShutsOut(old, next iam.User) bool {
 
 	old.Active, old.Hold, old.UpdatedAt, old.Version = next.Active, next.Hold, next.UpdatedAt, next.Version
 	old.Roles, old.Groups, old.Memberships = next.Roles, next.Groups, next.Memberships
-	old.Provisioner = next.Provisioner
+	old.Provisioner, old.DisabledUntil = next.Provisioner, next.DisabledUntil
 	return sameRow(old, next)
 }
 

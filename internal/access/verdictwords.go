@@ -97,6 +97,12 @@ func (d Decision) wordingFor(m Moment, u iam.User) wording {
 			Stopped, "locked down", "The account is locked down, because it may be stolen.",
 			"Recover it, which replaces its password and second factors.",
 		}
+	case d == UserDisabled && u.DisabledUntil != 0:
+		until := u.DisabledUntil.Std().UTC().Format("2006-01-02 15:04 UTC")
+		return wording{
+			Paused, w.label, "An import has disabled the account until " + until + ", because of a ban or a first day.",
+			"Keystone enables it then. To let the person in earlier, enable the account.",
+		}
 	case d == UserDisabled && IsOffboarded(m.State, u):
 		return wording{
 			Stopped, "off-boarded", "The person was off-boarded, and lost their credentials and groups.",

@@ -46,6 +46,22 @@ func (u User) LastUse() Time {
 // ExpiredAt tells whether the account has expired at that instant.
 func (u User) ExpiredAt(now Time) bool { return u.ExpiresAt != 0 && u.ExpiresAt <= now }
 
+// IsOrWillBeActive tells whether disabling the user would take anything away.
+func (u User) IsOrWillBeActive() bool { return u.Active || u.DisabledUntil != 0 }
+
+// WithPassedTimes returns the user after the leader has carried out DisabledUntil and PasswordExpiresAt up to now.
+func (u User) WithPassedTimes(now Time) User {
+	if u.DisabledUntil != 0 && u.DisabledUntil <= now {
+		u.Active, u.DisabledUntil = true, 0
+	}
+
+	if u.PasswordExpiresAt != 0 && u.PasswordExpiresAt <= now {
+		u.MustChangePassword = u.MustChangePassword || u.PasswordHash != UnusableHash
+		u.PasswordExpiresAt = 0
+	}
+	return u
+}
+
 // MustReplacePassword tells whether the user's password is temporary or too old. A password from a feed never becomes
 // too old, because only the center could replace it everywhere.
 func (u User) MustReplacePassword(rules PasswordRules, now Time) bool {

@@ -34,6 +34,7 @@ var UserFields = Fields[User]{
 		Go: "Verified", Name: "is_verified", By: editable,
 		Is: permission(func(u *User) *bool { return &u.Verified }).narrowedBy(narrowVerified),
 	},
+	{Go: "DisabledUntil", Name: "disabled_until", By: editable, Is: endOfDisabling}, // it is narrowed before Active
 	{
 		Go: "Active", Name: "is_active", By: editable, Loss: SignsOut,
 		Is: permission(func(u *User) *bool { return &u.Active }),
@@ -66,6 +67,10 @@ var UserFields = Fields[User]{
 	{
 		Go: "MustChangePassword", Name: "must_change_password", By: editable | BySite,
 		Is: restriction(func(u *User) *bool { return &u.MustChangePassword }),
+	},
+	{
+		Go: "PasswordExpiresAt", Name: "password_expires_at", By: BySource,
+		Is: endTime(func(u *User) *Time { return &u.PasswordExpiresAt }),
 	},
 	{Go: "ExternalID", Name: "external_id", By: editable, Is: plain(func(u *User) *string { return &u.ExternalID })},
 	{
@@ -146,6 +151,19 @@ var attributesOfUser = textWith(func(u *User) *map[string]string { return &u.Att
 
 var suspensionOfUser = ordered(IsRestriction, func(u *User) *Suspension { return &u.Suspension },
 	func(old, next Suspension) bool { return old.By == 0 && next.By != 0 })
+
+// endOfDisabling is lost when a user stays disabled for longer, or for good.
+var endOfDisabling = startTime(func(u *User) *Time { return &u.DisabledUntil }).
+	losingIf(staysDisabledLonger).
+	narrowedBy(func(u, wanted *User) {
+		if (u.Active && !wanted.Active) || staysDisabledLonger(u, wanted) {
+			u.DisabledUntil = wanted.DisabledUntil
+		}
+	})
+
+func staysDisabledLonger(old, next *User) bool {
+	return !old.Active && !next.Active && EndsLater(next.DisabledUntil, old.DisabledUntil)
+}
 
 // movesUser counts every move as a loss, because each organization has applications of its own.
 func movesUser(old, next *User) bool { return old.Organization != next.Organization }

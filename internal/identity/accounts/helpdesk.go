@@ -42,7 +42,7 @@ func (s *Service) setActiveUnder(
 		if !active {
 			u.Hold = access.HoldAfterDisabling(u, hold)
 		}
-		u.Active = active
+		u.Active, u.DisabledUntil = active, 0
 		return &fsm.UpdateUser{User: u, IfVersion: u.Version}, nil
 	})
 	if err == nil {

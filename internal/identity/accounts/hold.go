@@ -13,6 +13,9 @@ func (s *Service) applyHold(t Target, u *iam.User, c UserChange) UserChange {
 	if c.Active == nil {
 		return c
 	}
+	if !*c.Active {
+		u.DisabledUntil = 0
+	}
 	if !t.Provisioning && !*c.Active {
 		hold := iam.HoldDisabled
 		if s.holdOf(*u) == iam.HoldLockedDown { // it may be recorded in the audit log alone

@@ -129,13 +129,10 @@ func (r *row) set(field, value string) {
 		u.Verified = r.readBool(field, value)
 	case fieldMustChange:
 		u.MustChangePassword = r.readBool(field, value) || u.MustChangePassword
-	case fieldExpires:
+	case fieldExpires, fieldPasswordEnd:
 		r.dates = append(r.dates, dateCell{field: field, text: value})
-	case fieldBlockEnd:
+	case fieldBlockEnd, fieldValidFrom:
 		r.dates, provided = append(r.dates, dateCell{field: field, text: value}), fieldActive
-	case fieldPasswordEnd:
-		r.dates = append(r.dates, dateCell{field: field, text: value})
-		return // only a time says anything about must_change_password
 	case fieldHash:
 		r.setHash(value)
 	case fieldPassword:

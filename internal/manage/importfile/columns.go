@@ -36,6 +36,7 @@ const (
 	fieldMustChange   = "must_change_password"
 	fieldExpires      = "expires_at"
 	fieldBlockEnd     = "blocked_until"
+	fieldValidFrom    = "valid_from"
 	fieldPasswordEnd  = "password_expires_at"
 	fieldExternalID   = "external_id"
 	fieldPosixName    = "posix_name"
@@ -92,6 +93,7 @@ var synonyms = []struct{ field, clear, vague string }{
 	{fieldMustChange, "mustchangepassword changepasswordatnextsignin changepasswordatnextlogon forcepasswordchange passwordexpired", ""},
 	{fieldExpires, "expiresat expires expiry expirydate expirationdate accountexpires accountexpirationdate validuntil gultigbis ablaufdatum", ""},
 	{fieldBlockEnd, "blockeduntil banneduntil suspendeduntil disableduntil banexpires banexpiresat", ""},
+	{fieldValidFrom, "validfrom activefrom enabledfrom", ""},
 	{
 		fieldPasswordEnd,
 		"passwordexpiresat passwordexpires passwordexpiry passwordexpirydate passwordexpirationdate passwordvaliduntil", "",
@@ -217,7 +219,7 @@ func isDirectoryAttribute(header string) bool {
 // repeatableFields can be in several columns, which add up.
 var repeatableFields = []string{
 	"", fieldRoles, fieldGroups, fieldMemberOf, fieldActive, fieldDisabled, fieldLocked, fieldExpires, fieldBlockEnd,
-	fieldPasswordEnd, fieldDirectory, fieldMustChange, fieldTOTPEnabled,
+	fieldValidFrom, fieldPasswordEnd, fieldDirectory, fieldMustChange, fieldTOTPEnabled,
 }
 
 // supersededBy maps a column to another one with the same meaning. If a file has both, only the second is read.

@@ -93,24 +93,37 @@ type dateCell struct {
 
 // readDates parses the row's dates. It runs after the row was read, because it needs the file's date order.
 func (r *row) readDates(order string, now time.Time) {
+	isDisabledForGood := !r.user.Active
 	for _, cell := range r.dates {
 		switch cell.field {
 		case fieldExpires:
 			r.readExpiry(cell.text, order)
-		case fieldBlockEnd:
+		case fieldBlockEnd, fieldValidFrom:
 			r.readColumn(cell.statusName, func() { r.readBlockEnd(cell, order, now) })
 		case fieldPasswordEnd:
 			r.readPasswordEnd(cell, order, now)
 		}
 	}
+
+	if isDisabledForGood || isNever(r.user.DisabledUntil) {
+		r.user.DisabledUntil = time.Time{}
+	}
 }
 
-// readBlockEnd disables the user. A lock would end by itself, but would keep their sessions, and a reset link lifts it.
+// isNever recognizes what many programs write for "never": a date in the last year.
+func isNever(at time.Time) bool { return at.Year() >= 9999 }
+
+// readBlockEnd disables the user until a ban ends or their first day begins. A lock would keep their sessions, and a
+// reset link lifts it.
 func (r *row) readBlockEnd(cell dateCell, order string, now time.Time) {
-	if end, isSet := r.readEnd(cell, order); isSet && end.After(now) {
-		r.user.Active = false
-		r.note(fieldBlockEnd, "has not passed, so the user is disabled. That does not end by itself. "+
-			"After that time, import the file again, or run keystone user enable USER")
+	end, _ := r.readEnd(cell, order)
+	if !end.After(now) {
+		return
+	}
+
+	r.user.Active = false
+	if end.After(r.user.DisabledUntil) {
+		r.user.DisabledUntil = end
 	}
 }
 
@@ -121,13 +134,21 @@ func (r *row) readPasswordEnd(cell dateCell, order string, now time.Time) {
 		return
 	}
 
-	if end, isSet := r.readEnd(cell, order); isSet {
-		r.user.MustChangePassword = r.user.MustChangePassword || !end.After(now)
-		r.provided = append(r.provided, fieldMustChange)
+	end, isSet := r.readEnd(cell, order)
+	switch earlier := r.user.PasswordExpiresAt; {
+	case !isSet:
+		return
+	case !end.After(now):
+		r.user.MustChangePassword = true
+	case !isNever(end) && (earlier.IsZero() || end.Before(earlier)):
+		r.user.PasswordExpiresAt = end
 	}
+
+	r.provided = append(r.provided, fieldMustChange)
 }
 
-// readEnd parses the time at which something ends. A date without a time includes the whole day.
+// readEnd parses the time at which something ends. A date without a time includes the whole day, unless it is the
+// first day of access.
 func (r *row) readEnd(cell dateCell, order string) (end time.Time, isSet bool) {
 	switch {
 	case cell.text == "" || cell.text == "0" || zeroDate.MatchString(cell.text):
@@ -147,7 +168,7 @@ func (r *row) readEnd(cell dateCell, order string) (end time.Time, isSet bool) {
 		return end, false
 	}
 
-	if !hasClock {
+	if !hasClock && cell.field != fieldValidFrom {
 		end = end.AddDate(0, 0, 1)
 	}
 	return end, true
@@ -178,8 +199,7 @@ func (r *row) readExpiry(text, order string) {
 		return
 	}
 
-	// Many programs write "never" as a date in the last year.
-	if at.Year() == 9999 {
+	if isNever(at) {
 		return
 	}
 

@@ -53,6 +53,8 @@ func describe(r *row) string {
 	add("attributes", p.Attributes)
 	add("external", u.ExternalID)
 	add("disabled", r.kind == kindUser && !u.Active)
+	add("until", strings.TrimPrefix(u.DisabledUntil.UTC().Format(time.DateOnly), "0001-01-01"))
+	add("password-until", strings.TrimPrefix(u.PasswordExpiresAt.Format(time.DateOnly), "0001-01-01"))
 	add("locked", u.LockedUntil.After(time.Now()))
 	add("verified", u.Verified)
 	add("hash", u.PasswordHash != "")

@@ -36,7 +36,7 @@ func (r *row) readNestedStatus(object string, v jsontext.Value, chosen map[strin
 			r.readNestedStatus(path, value, chosen)
 		case isChosen:
 		case judgeColumn(name).Restricts(scalar(value)) == accountstate.ShellForbidden:
-			r.doubts = append(r.doubts, doubt{path, accountstate.ShellForbidden})
+			r.doubts = append(r.doubts, doubt{name: path, kind: accountstate.ShellForbidden})
 		default:
 			r.doubtValue(path, scalar(value))
 		}
@@ -60,7 +60,7 @@ func (r *row) doubtListItem(list string, item jsontext.Value) {
 
 	for name, value := range new(row).fieldsOf(item) {
 		if strings.HasSuffix(strings.ToLower(name), "type") && judgeColumn(scalar(value)).Suggests == accountstate.SecondFactor {
-			r.doubts = append(r.doubts, doubt{list, accountstate.SecondFactor})
+			r.doubts = append(r.doubts, doubt{name: list, kind: accountstate.SecondFactor})
 		}
 	}
 }

@@ -18,6 +18,8 @@ import (
 type doubt struct {
 	name string
 	kind accountstate.Restriction
+	// isTime says that the first such value is a time.
+	isTime bool
 }
 
 // judgedColumns caches the results of judgeColumn, so that a name is not judged again for each row. The cache ends with
@@ -37,7 +39,7 @@ func judgeColumn(name string) accountstate.Column {
 // doubtValue records a doubt if a value that is not imported seems to restrict the account.
 func (r *row) doubtValue(name, value string) {
 	if kind := judgeColumn(name).Restricts(value); kind != accountstate.NoRestriction {
-		r.doubts = append(r.doubts, doubt{cmp.Or(name, "without a header"), kind})
+		r.doubts = append(r.doubts, doubt{cmp.Or(name, "without a header"), kind, isTime(value)})
 	}
 }
 
@@ -56,20 +58,16 @@ type doubts struct {
 func (d *doubts) add(r *row) {
 	for _, one := range r.doubts {
 		keepsFactor := one.kind == accountstate.SecondFactor && len(r.user.Apps) > 0
-		if !keepsFactor && r.refusal.Field != fieldTOTPSecret && len(d.all) < maxDoubts && !slices.Contains(d.all, one) {
+		isKnown := slices.ContainsFunc(d.all, func(d doubt) bool { return d.name == one.name && d.kind == one.kind })
+		if !keepsFactor && r.refusal.Field != fieldTOTPSecret && len(d.all) < maxDoubts && !isKnown {
 			d.line, d.all = cmp.Or(d.line, r.line), append(d.all, one)
 			d.stops = d.stops || one.name != r.factor.enabledBy
 		}
 	}
 }
 
-const statusAdvice = "Map it to one of " + fieldActive + ", " + fieldDisabled + ", " + fieldLocked + ", " +
-	fieldBlockEnd + " (no access before that time), " + fieldExpires + " (no access after that time)"
-
 var doubtAdvice = map[accountstate.Restriction]string{
-	accountstate.Status:         statusAdvice,
 	accountstate.SecondFactor:   "Without it, the password alone signs these people in. Map the keys of their authenticator apps to " + fieldTOTPSecret,
-	accountstate.PasswordRule:   "Map it to " + fieldMustChange + " or " + fieldDisabled,
 	accountstate.PlaceOrTime:    "Keystone limits access by groups instead. Remove these people from the file",
 	accountstate.ShellForbidden: "Map it to " + fieldShell,
 }
@@ -77,7 +75,7 @@ var doubtAdvice = map[accountstate.Restriction]string{
 func (d *doubts) refusal() error {
 	var sentences []string
 	for _, one := range d.all {
-		sentences = append(sentences, fmt.Sprintf("%q looks like %s, but Keystone does not recognize it. %s, or ignore it", printable(one.name), one.kind, doubtAdvice[one.kind]))
+		sentences = append(sentences, fmt.Sprintf("%q looks like %s, but Keystone does not recognize it. %s, or ignore it", printable(one.name), one.kind, one.advice()))
 	}
 
 	return &Error{
@@ -116,7 +114,7 @@ type secondFactor struct {
 func (r *row) setSecondFactor(ignoresMissingKey bool) {
 	f := r.factor
 	if f.enabledBy != "" {
-		r.doubts = append(r.doubts, doubt{f.enabledBy, accountstate.SecondFactor}) // doubts.add drops this doubt if the row has a key
+		r.doubts = append(r.doubts, doubt{name: f.enabledBy, kind: accountstate.SecondFactor}) // doubts.add drops this doubt if the row has a key
 	}
 
 	switch {

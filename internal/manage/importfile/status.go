@@ -77,6 +77,10 @@ func (r *row) setDirectoryState(s accountstate.State) {
 	if s.LockedBy != "" {
 		r.lockOut(s.LockedUntil)
 	}
+	if !s.StartsAt.IsZero() { // readDates disables the user
+		r.dates = append(r.dates, dateCell{field: fieldValidFrom, text: s.StartsAt.Format(time.RFC3339)})
+		s.DisabledBy, s.Enabled = "", true
+	}
 	if s.LoginsEndedBy != "" && s.DisabledBy == "" {
 		s.DisabledBy = s.LoginsEndedBy
 		r.note(fieldActive, "was set to false, because this account is blocked on Linux hosts by its attribute "+s.LoginsEndedBy+". Enable the user if they should be able to sign in")
@@ -118,7 +122,7 @@ var lockedHash = regexp.MustCompile(`^(?i)(!+(\$|\{[\w-]+\})|\{[\w-]+\}!+[^!*]|(
 var noPasswordHash = regexp.MustCompile(`^(?i)(\{[\w-]+\})?([!*]{1,2}|\*NP\*|![a-z0-9]{40})$`)
 
 // statusFields are the fields to which an unknown status column can be mapped.
-var statusFields = []string{fieldActive, fieldDisabled, fieldLocked, fieldBlockEnd, fieldExpires, ""}
+var statusFields = []string{fieldActive, fieldDisabled, fieldLocked, fieldBlockEnd, fieldValidFrom, fieldExpires, ""}
 
 // restrictionFields can be chosen in every format that has columns or attributes.
 var restrictionFields = slices.Concat(

@@ -42,7 +42,7 @@ func statusColumns(columns []column) []string {
 	names := []string{}
 	for _, c := range columns {
 		switch c.field {
-		case fieldDisabled, fieldDirectory, fieldLocked, fieldBlockEnd, fieldHash, fieldPassword:
+		case fieldDisabled, fieldDirectory, fieldLocked, fieldBlockEnd, fieldValidFrom, fieldHash, fieldPassword:
 			names = append(names, c.statusName)
 		}
 

@@ -103,8 +103,8 @@ group Sales
 group A, B
 user ada email=ada@example.com name=Ada/Dvořák attributes=map[desk:=1] external=7 verified hash must-change ` +
 			`expires=2091-01-01 roles=[clerk user] groups=[Deck Galley Sales]
-user ben name=Ben/Null disabled groups=[A, B Deck] note=blocked_until
-user cem@example.com external=9 disabled groups=[A, B]
+user ben name=Ben/Null disabled until=2946-01-02 groups=[A, B Deck]
+user cem@example.com external=9 disabled password-until=2946-01-02 groups=[A, B]
 refused in 5, email`
 		if got := read(files["CSV"], o); !strings.HasPrefix(got, want) {
 			t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -166,7 +166,7 @@ func TestJSONValues(t *testing.T) {
 }
 
 func TestTimesInFlagsAndEnds(t *testing.T) {
-	const verified, banned = "user ada verified", disabled + " note=blocked_until"
+	const verified, banned = "user ada verified", disabled + " until="
 	for _, c := range []struct{ name, value, want string }{
 		{"email_confirmed_at", "2024-01-02T03:04:05.678Z", verified},
 		{"email_verified_at", "1/2/2024 3:04 PM", verified},
@@ -176,12 +176,17 @@ func TestTimesInFlagsAndEnds(t *testing.T) {
 		{"email_confirmed_at", "soon", unreadable},
 		{"deleted_at", "2024-01-02", disabled},
 		{"disabled", "1970-01-01 00:00:00+00", enabled},
-		{"banned_until", "2946-01-01 00:00:00+00", banned},
-		{"suspended_until", "9999-12-31", banned},
-		{"banned_until", "infinity", banned},
+		{"banned_until", "2946-01-01 00:00:00+00", banned + "2946-01-01"},
+		{"suspended_until", "9999-12-31", disabled},
+		{"banned_until", "infinity", disabled},
+		{"banned_until", "2946-01-01", banned + "2946-01-02"},
+		{"valid_from", "2946-01-01", banned + "2946-01-01"},
+		{"valid_from", "2020-01-01", enabled},
+		{"valid_from", "", enabled},
+		{"valid_from", "soon", unreadable},
 		{"banned_until", "2020-01-01", enabled},
-		{"banned_until", "9400000000", banned},
-		{"banned_until", "9400000000000", banned},
+		{"banned_until", "9400000000", banned + "2267-11-16"},
+		{"banned_until", "9400000000000", banned + "2267-11-16"},
 		{"banned_until", "1400000000", enabled},
 		{"password_expires_at", "1400000000", newSecret},
 		{"Status", "31.12.2024", unreadable},
@@ -190,7 +195,7 @@ func TestTimesInFlagsAndEnds(t *testing.T) {
 		{"banned_until", "0000-00-00", enabled},
 		{"banned_until", "forever", unreadable},
 		{"password_expires_at", "2020-01-01", newSecret},
-		{"password_expires_at", "2946-01-01", enabled},
+		{"password_expires_at", "2946-01-01", enabled + " password-until=2946-01-02"},
 		{"password_expires_at", "0001-01-01 00:00:00", enabled},
 		{"PasswordExpires", "True", enabled},
 	} {

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -42,7 +43,8 @@ type rowDigests struct {
 func digestsOf(one *row) (d rowDigests) {
 	u := one.sentUser()
 	d.organization = one.organization()
-	d.access = sha256.Sum256(fmt.Appendf(nil, "%t %q %q", u.Active, u.Roles, u.Groups))
+	d.access = sha256.Sum256(fmt.Appendf(nil, "%t %d %q %q", u.Active, u.DisabledUntil.Unix(), u.Roles, u.Groups))
+	u.DisabledUntil = time.Time{}
 	u.Active, u.DisabledBy, u.Roles, u.Groups, u.Organization, u.OrganizationTitle = false, nil, nil, nil, nil, nil
 
 	rest, _ := json.Marshal([]any{u, one.client, one.secret, one.refusal}, json.Deterministic(true)) // the text is valid
@@ -178,6 +180,7 @@ func (t *twins) refuse(one *row, key twinKey) {
 
 	if t.isDisabled {
 		one.user.Active, one.statusUnknown, one.provided = false, false, append(one.provided, fieldActive)
+		one.user.DisabledUntil = time.Time{}
 	}
 	if t.differBesideAccess || one.kind == kindClient {
 		one.unreadable, one.onlyExpiryUnreadable, one.changesNothing = true, false, !t.isDisabled

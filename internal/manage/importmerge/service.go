@@ -34,6 +34,11 @@ func (s Service) Import(
 		return answer, 0, err
 	}
 
+	s.dropTimesBefore(&r)
+	if err := s.keepExpiredDisabled(ctx, &r); err != nil {
+		return answer, 0, err
+	}
+
 	blocked, err := blockedAccounts(r)
 	if err != nil {
 		return answer, 0, err

@@ -48,6 +48,10 @@ func (p *partialBatch) keepDisabledByOtherColumns(u *api.ImportUser, stored iam.
 		})
 	}
 
+	if u.Active || iam.EndsLater(stored.DisabledUntil, iam.TimeOf(u.DisabledUntil)) {
+		u.DisabledUntil = stored.DisabledUntil.Std()
+	}
+
 	u.Active = false
 	u.DisabledBy = slices.Concat(absent, u.DisabledBy)
 }

@@ -28,6 +28,9 @@ func agingThings(t *testing.T, state *teststate.State) func() map[string]bool {
 		state.Must(t, &fsm.CreateUser{User: u})
 	}
 
+	banned := iam.User{ID: iam.NewID(), Username: "banned", PasswordHash: "hash", DisabledUntil: end}
+	state.Must(t, &fsm.CreateUser{User: banned})
+
 	state.Must(t, &fsm.CreateAPIKey{
 		Key:  iam.APIKey{ID: key, Owner: guest, Name: "key", Digest: make([]byte, 32)},
 		Days: 60,
@@ -44,6 +47,7 @@ func agingThings(t *testing.T, state *teststate.State) func() map[string]bool {
 				"audit log": first == 1, "API key": hasKey, "signing key": signs && signing.VerifyUntil == 0,
 				"inactive user": user(idle).Active, "expiring user": user(guest).SignedOutAtEnd == 0, "membership": user(member).Has(admin.ID),
 				"session": len(r.SessionsOf(member, 1)) > 0, "browser": len(r.BrowsersOf(member, 1)) > 0,
+				"ban": !user(banned.ID).Active,
 			}
 			return nil
 		}); err != nil {

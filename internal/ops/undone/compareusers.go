@@ -98,7 +98,7 @@ func (s *step) statusChanges(was, now iam.User) []iam.UndoneChange {
 	isDisabling := func(f finding) bool { return f.Kind == iam.UndoneDisabling }
 	wasDisabledFirst := slices.ContainsFunc(s.standing[was.ID], isDisabling)
 	differences := iam.UserFields.Compare(&was, &now)
-	disabled := isDisabledBy(differences) && (!lockedDown || wasDisabledFirst)
+	disabled := (isDisabledBy(differences) || differences.Of("DisabledUntil").Lost) && (!lockedDown || wasDisabledFirst)
 
 	locked := now.LockedUntil == iam.LockedByAdministrator && was.LockedUntil != iam.LockedByAdministrator
 	doubts := now.Suspension.By &^ was.Suspension.By &^ iam.DoubtOfRestore
@@ -160,7 +160,7 @@ func (s *step) hasLost(account, item iam.ID) bool {
 // comparePassword tells a new password from a new hash by its date, as access.Credential.Replaces does. A password that
 // has become temporary ends too, because it may be known to others.
 func (s *step) comparePassword(was, now iam.User) {
-	becameTemporary := now.MustChangePassword && !was.MustChangePassword
+	becameTemporary := now.MustChangePassword && !was.WithPassedTimes(s.at).MustChangePassword
 	isUnchanged := now.PasswordHash == was.PasswordHash && now.PasswordChangedAt == was.PasswordChangedAt
 	if iam.Unusable(was.PasswordHash) || (isUnchanged && !becameTemporary && s.people[was.ID] == nil) {
 		return

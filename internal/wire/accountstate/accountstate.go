@@ -14,6 +14,7 @@ import (
 type State struct {
 	NotPersonBy string // the entry is a contact, a computer or a group
 	DisabledBy  string
+	StartsAt    time.Time // a first day that has not come, if nothing else disables the account
 	ExpiresBy   string
 	ExpiresAt   time.Time // the earliest of the expiry dates
 	// LockedBy is a lockout after failed sign-ins. It ends at LockedUntil, which is zero if the directory does not store the end.
@@ -59,6 +60,9 @@ func Read(values func(attribute string) []string, now time.Time) State {
 	}
 
 	r.checkAging()
+	if r.isDisabledForGood {
+		r.StartsAt = time.Time{}
+	}
 	if r.groupClass && !r.personClass { // one entry can be both a POSIX account and its private group
 		r.NotPersonBy = objectClass
 	}

@@ -90,6 +90,7 @@ type reading struct {
 	attribute string // whose value is being read
 
 	personClass, groupClass bool
+	isDisabledForGood       bool
 	aging                   passwordAging
 }
 
@@ -99,8 +100,19 @@ func (r *reading) markIf(condition bool, by *string) {
 	}
 }
 
-func (r *reading) disableIf(condition bool) { r.markIf(condition, &r.DisabledBy) }
-func (r *reading) lockIf(condition bool)    { r.markIf(condition, &r.LockedBy) }
+func (r *reading) disableIf(condition bool) {
+	r.markIf(condition, &r.DisabledBy)
+	r.isDisabledForGood = r.isDisabledForGood || condition
+}
+
+func (r *reading) disableUntil(value string) {
+	if at := r.ldapTime(value); at.After(r.now) && at.After(r.StartsAt) {
+		r.markIf(true, &r.DisabledBy)
+		r.StartsAt = at
+	}
+}
+
+func (r *reading) lockIf(condition bool) { r.markIf(condition, &r.LockedBy) }
 
 func (r *reading) changePasswordIf(condition bool) {
 	r.MustChangePassword = r.MustChangePassword || condition
@@ -108,7 +120,6 @@ func (r *reading) changePasswordIf(condition bool) {
 
 func (r *reading) changePasswordIfZero(value string) { r.changePasswordIf(value == "0") }
 func (r *reading) disableIfTrue(value string)        { r.disableIf(r.truth(value)) }
-func (r *reading) disableUntil(value string)         { r.disableIf(r.ldapTime(value).After(r.now)) }
 
 func (r *reading) truth(value string) bool {
 	truth, err := strconv.ParseBool(strings.ToLower(value))

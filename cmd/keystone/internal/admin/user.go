@@ -153,6 +153,12 @@ func showUser(cmd *cobra.Command, u api.User) error {
 	if u.ExpiresAt != nil {
 		rows = append(rows, table.Row{"expires", shownExpiry(*u.ExpiresAt)})
 	}
+	if !u.DisabledUntil.IsZero() {
+		rows = append(rows, table.Row{"disabled until", moment(&u.DisabledUntil)})
+	}
+	if !u.PasswordExpiresAt.IsZero() {
+		rows = append(rows, table.Row{"password expires", moment(&u.PasswordExpiresAt)})
+	}
 	if u.SetupLinkExpiresAt != nil {
 		rows = append(rows, table.Row{"invitation or reset link expires", moment(u.SetupLinkExpiresAt)})
 	}

@@ -28,7 +28,7 @@ func verifyCommand() *cobra.Command {
 		Use:   "verify",
 		Short: "Compare a PostgreSQL database with the cluster, row by row",
 		Long: `Compares every row of a PostgreSQL database with Keystone's data. Use this command before you switch to Keystone, or to
-check an export. It reports which fields differ, but never shows their values. It exits with an error if it finds any
+check an export. It names each row and the fields that differ, but shows no other values. It exits with an error if it finds any
 difference.
 
 These are never reported as differences:
@@ -154,6 +154,9 @@ func printDifferences(cmd *cobra.Command, v *verify.Report) error {
 
 		for _, d := range v.Differences {
 			line := fmt.Sprintf("%s %s: %s", d.Kind, admin.Dash(d.ID), d.What)
+			if d.Name != "" {
+				line = fmt.Sprintf("%s %q with the ID %s: %s", d.Kind, d.Name, admin.Dash(d.ID), d.What)
+			}
 			if len(d.Fields) > 0 {
 				line += " (" + strings.Join(d.Fields, ", ") + ")"
 			}
@@ -205,7 +208,7 @@ func printDifferences(cmd *cobra.Command, v *verify.Report) error {
 func adviseOnMissingRows(out io.Writer, v *verify.Report) {
 	if slices.ContainsFunc(v.Kinds, func(k verify.Kind) bool { return k.OnlyAtSource > 0 }) {
 		cli.PrintWrapped(out, "", "A row that is only at the source is new, or was refused. "+
-			"To see the names and the reasons, run keystone import --dry-run, with your --mapping if you have one.")
+			"To see the reasons, run keystone import --dry-run, with your --mapping if you have one.")
 	}
 }
 

@@ -333,6 +333,8 @@ const fieldNames: Record<string, string> = {
 	is_trusted: "trust",
 	must_change_password: "required password change",
 	expires_at: "expiry",
+	password_expires_at: "password expiry",
+	disabled_until: "end of the disabling",
 	disabled: "enabled or disabled",
 	admins: "administrators",
 };

@@ -44,7 +44,7 @@ export function UploadCard() {
 	const unknownStatus = refusal(sending.error)?.details?.some(({ field }) => field === "ignore_unknown_status");
 	const invalidText = refusal(sending.error)?.details?.some(({ field }) => field === "encoding");
 	const noHeader = !last && refusal(sending.error)?.details?.some(({ field }) => field === "columns");
-	const unreadDates = last?.notes.some(({ field, outcome }) => field === "expires_at" && outcome === "refused");
+	const unreadDates = last?.notes.some(({ field, outcome }) => ["expires_at", "blocked_until", "valid_from", "password_expires_at"].includes(field ?? "") && outcome === "refused");
 	const namesProtected = last?.notes.some(({ rule }) => rule === "protected");
 	const changes = report?.counts.some(({ created, updated, suspended = 0, restricted = 0 }) => created + updated + suspended + restricted > 0);
 	const { at_brake = 0, suspended = 0 } = last?.counts.find(({ kind }) => kind === "user") ?? {};

@@ -57,7 +57,7 @@ function helpSignIn(user: User, onlyPasskeys: boolean): Menu {
 function stopAccess(user: User, atSite: boolean, close: () => void): Menu {
 	const may = (action: string) => allows(user, action);
 	const local = !user.fed;
-	const localAndActive = local && user.is_active;
+	const localAndActive = local && (user.is_active || Boolean(user.disabled_until));
 	const onlyDisables = (action: string) => localAndActive && may("disable_user") && !may(action); // such as the help desk
 	return {
 		label: "Stop access…",

@@ -46,6 +46,7 @@ function WaysIn({ user, credentials }: { user: User; credentials: Schemas["Crede
 			facts={[
 				["Username", user.username],
 				["Password", describePassword(user)],
+				["Password expires", user.password_expires_at && exactly(user.password_expires_at)],
 				["Lost password", user.password_lost && "Reported, so a reset of second factors gives a setup code."],
 				["Passkeys", names("passkey")],
 				["Providers", providers.join(", ")],
