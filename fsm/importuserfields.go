@@ -140,6 +140,9 @@ func (b *importing) mergedUser(row ImportedUser, old iam.User, m *userMerge) iam
 		} else if !row.hasNoPassword() { // otherwise see removePassword
 			b.password(&u, source, old, m.changed.has("PasswordHash"), &m.rec)
 		}
+
+		m.followBan(&u, old, source)
+		m.followPasswordExpiry(&u, old, source)
 	}
 
 	u.Roles = m.idsOfChangedNames("Roles", old.Roles, func() ([]iam.ID, bool) { return b.rolesNamed(row.Roles) })

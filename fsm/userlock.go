@@ -202,17 +202,22 @@ func (b *importing) disableRefusedUser(row ImportedUser) {
 
 	rec, known := b.tx.Imported(iam.ImportUser, row.User.ID)
 	old, _ := b.tx.User(row.User.ID)
-	if !known || rec.Source != b.batch.Source || !old.Active || WasDisabledAtSource(rec) {
+	outlastsBan := row.User.DisabledUntil == 0 && rec.Mark("DisabledUntil") != iam.NoValue
+	isNews := outlastsBan || (old.Active && !WasDisabledAtSource(rec))
+	if !known || rec.Source != b.batch.Source || !isNews {
 		return
 	}
 
 	u := old
-	u.Active = false
+	u.Active, u.DisabledUntil = false, 0
 	if (old.Superuser && !b.batch.Superusers) || checkChange(b.tx, b.m, old, u) != nil {
 		return
 	}
 
 	b.putUser(old, u)
 	setUserMark(&rec, "Active", iam.NoValue) // so that the source can enable the user again
+	if outlastsBan {
+		rec.SetMark("DisabledUntil", iam.NoValue)
+	}
 	b.remember(rec)
 }

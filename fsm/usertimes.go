@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -31,5 +33,38 @@ func carryOutTimes(tx *store.Tx, m Meta, old iam.User, trusted iam.Time) iam.Use
 func settleDisabledUntil(u *iam.User) {
 	if u.Active || u.Hold != "" {
 		u.DisabledUntil = 0
+	}
+}
+
+// followBan corrects a merged user whose ban has another end at the source. The source calls a user disabled both in
+// a ban and for good, so the mark of Active does not show such a change.
+func (m *userMerge) followBan(u *iam.User, old, source iam.User) {
+	if !m.changed.has("DisabledUntil") {
+		return
+	}
+
+	hadEnd := m.was.Mark("DisabledUntil") != iam.NoValue
+	if hadEnd && !source.Active { // the earlier ban may have ended here
+		u.Active = false
+	}
+
+	isDisabledHere := !old.IsOrWillBeActive() && (hadEnd || !WasDisabledAtSource(m.was))
+	if isDisabledHere {
+		u.DisabledUntil = 0
+	}
+}
+
+// followPasswordExpiry corrects a merged user whose earlier time has been carried out, or has ended with a new
+// password. A source that only now demands a new password must not demand a second one, and a source that has moved the
+// time withdraws the demand.
+func (m *userMerge) followPasswordExpiry(u *iam.User, old, source iam.User) {
+	isSpent := m.was.Mark("PasswordExpiresAt") != iam.NoValue && old.PasswordExpiresAt == 0
+	if !isSpent || !m.changed.has("PasswordExpiresAt") {
+		return
+	}
+
+	u.MustChangePassword = source.MustChangePassword
+	if isSetHere := u.PasswordChangedAt > cmp.Or(source.PasswordChangedAt, m.rec.PasswordSet); isSetHere {
+		u.MustChangePassword = old.MustChangePassword
 	}
 }

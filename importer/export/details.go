@@ -42,6 +42,7 @@ func ownerConfirmedAt(r *store.Reader, u iam.User) time.Time {
 func UserDetails(u *iam.User) api.UserDetails {
 	d := resource.ExportPlainUserFields(u)
 	d.ConfirmedApart, d.ExpiresAt = u.ConfirmedApart.Std(), u.ExpiresAt.Std()
+	d.DisabledUntil, d.PasswordExpiresAt = u.DisabledUntil.Std(), u.PasswordExpiresAt.Std()
 	d.OwnerConfirmedAt = u.Ownership.ConfirmedAt.Std()
 	return d
 }

@@ -12,6 +12,7 @@ import (
 func importUserDetails(u *iam.User, d api.UserDetails) {
 	resource.ImportPlainUserFields(u, d)
 	u.ConfirmedApart, u.ExpiresAt = iam.TimeOf(d.ConfirmedApart), iam.ExpiryOf(&d.ExpiresAt)
+	u.DisabledUntil, u.PasswordExpiresAt = iam.ExpiryOf(&d.DisabledUntil), iam.ExpiryOf(&d.PasswordExpiresAt)
 	u.Ownership.ConfirmedAt = iam.TimeOf(d.OwnerConfirmedAt)
 
 	for _, hash := range d.PreviousHashes {

@@ -36,12 +36,16 @@ func keepValidFields(rows []api.ImportUser, fields []string) (notes []api.Import
 // return of their column would undo an edit that was made in Keystone.
 var omittable = []string{
 	"username", "email", "is_active", "phone_verified", "must_change_password", "expires_at", "roles", "groups",
+	"password_expires_at",
 }
 
 // nameFields tells the state machine which fields of users the source has.
 func (in *incomingBatch) nameFields(r api.ImportRequest, version iam.CommandVersion) {
 	if r.Partial != nil && version.Has(iam.SixImportRules) {
 		in.batch.Omitted = iam.Without(omittable, r.Partial.Fields)
+	}
+	if slices.Contains(in.batch.Omitted, "is_active") {
+		in.batch.Omitted = append(in.batch.Omitted, "disabled_until")
 	}
 
 	in.batch.NamesFields = r.ProfileFields != nil
