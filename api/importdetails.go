@@ -45,7 +45,7 @@ type UserDetails struct {
 	ExpiresAt          time.Time `json:"expires_at,omitzero"` // when the account stops working
 	// When the person must choose a new password. Setting a password in Keystone clears this time.
 	PasswordExpiresAt time.Time `json:"password_expires_at,omitzero"`
-	// When Keystone enables the user. Set it only if a ban or a future first day is the one reason why is_active is false.
+	// When Keystone enables the user. Set it only if a ban or a first day is the one reason why is_active is false.
 	DisabledUntil time.Time `json:"disabled_until,omitzero"`
 	// Whether the user can use only the applications that name one of their roles or groups.
 	Outsider bool `json:"is_outsider,omitempty"`

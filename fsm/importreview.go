@@ -156,7 +156,8 @@ func (b accessBefore) changes(r *store.Reader, now iam.Time) (all []string) {
 
 		// A user without a usable password gains by being enabled, because a reset link then lets them in.
 		isEnabled := u.Active && !u.Suspended() && (!old.Active || old.Suspended())
-		note(iam.ImportGainsSignIn, isEnabled || (u.signsIn && !old.signsIn))
+		returnsSooner := !old.Active && iam.EndsLater(old.DisabledUntil, u.DisabledUntil)
+		note(iam.ImportGainsSignIn, isEnabled || returnsSooner || (u.signsIn && !old.signsIn))
 		note(iam.ImportGainsMembership, holdsMoreThan(&u.User, &old.User))
 		note(iam.ImportLosesMembership, holdsMoreThan(&old.User, &u.User))
 		note(iam.ImportOtherPassword, u.PasswordHash != old.PasswordHash && !iam.Unusable(u.PasswordHash))

@@ -34,7 +34,8 @@ func effectsOf(t *source.Table, g source.Gate) []source.Gate {
 	case rule == mapping.BlockedUntil && blockedFlag(t, g) != nil:
 		return nil
 	case rule == mapping.Blocked && endOfBlock(g, t.Gates) != "":
-		return []source.Gate{gateAt("(CASE WHEN "+condition+" THEN "+endOfBlock(g, t.Gates)+" END)", mapping.BlockedUntil)}
+		end := "(CASE WHEN " + condition + " THEN " + endOfBlock(g, t.Gates) + " END)"
+		return []source.Gate{gateAt(end, mapping.BlockedUntil)}
 	case alsoVerifies(g):
 		value := g.Column
 		value.Name, value.Expression = "", g.Name()
@@ -96,7 +97,8 @@ func saysDeleted(g source.Gate) string {
 func endOfBlock(g source.Gate, gates []source.Gate) string {
 	for _, other := range gates {
 		if other.Means.Rule == mapping.BlockedUntil && stem(other.Column.Name) == stem(g.Column.Name) {
-			return "CASE WHEN " + other.Name() + " IS NULL THEN 'infinity' ELSE " + source.InstantOf(other.Column) + " END"
+			end := source.InstantOf(other.Column)
+			return "CASE WHEN " + other.Name() + " IS NULL THEN 'infinity' ELSE " + end + " END"
 		}
 	}
 	return ""

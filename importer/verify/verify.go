@@ -85,7 +85,8 @@ const (
 	Unrepresentable = "cannot be imported"
 )
 
-// Difference is a row that differs between the source and the cluster. It names the row and the fields, and includes no other value.
+// Difference is a row that differs between the source and the cluster. It names the row and the fields, and
+// includes no other value.
 type Difference struct {
 	Kind   string   `json:"kind"`
 	ID     string   `json:"id"` // at the source, or in the cluster if only the cluster has the row

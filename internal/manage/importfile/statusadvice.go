@@ -22,7 +22,7 @@ var fieldMeanings = map[string]string{
 // These match a name as plainHeader returns it.
 var (
 	blockName = regexp.MustCompile(`lock|ban|suspen|disab|deactiv|inactiv|frozen|barred|denied|restrict|quarant|sperr`)
-	endName   = regexp.MustCompile(`(end|ends|to|bis)(date|time|at|on)?(utc)?$|until|till|thr(u|ough)|expir|notafter|unlock`)
+	endName   = regexp.MustCompile(`(ends?|to|bis)(date|time|at|on)?(utc)?$|until|till|thr(u|ough)|expir|notafter|unlock`)
 	startName = regexp.MustCompile(`from|start|notbefore`)
 	leaveName = regexp.MustCompile(`terminat|leav|exit|departure|last(working)?day|offboard|retire|austritt`)
 )

@@ -28,8 +28,8 @@ func verifyCommand() *cobra.Command {
 		Use:   "verify",
 		Short: "Compare a PostgreSQL database with the cluster, row by row",
 		Long: `Compares every row of a PostgreSQL database with Keystone's data. Use this command before you switch to Keystone, or to
-check an export. It names each row and the fields that differ, but shows no other values. It exits with an error if it finds any
-difference.
+check an export. It names each row and the fields that differ, but shows no other values. It exits with an error
+if it finds any difference.
 
 These are never reported as differences:
   - roles and scopes with the same name but another ID
