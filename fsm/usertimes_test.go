@@ -40,7 +40,7 @@ func twoHoursPass(s *importer) {
 }
 
 func editing(change func(*iam.User)) timeStep {
-	return func(s *importer) { s.editUser(timedUser, change) }
+	return func(s *importer) { s.machine.editUser(timedUser, false, change) }
 }
 
 func userAfterSteps(t *testing.T, steps []timeStep) (iam.User, []string) {

@@ -31,6 +31,8 @@ func shutOut(t *testing.T, n *testcluster.Node) string {
 		switch {
 		case !u.Active:
 			all = append(all, u.Username+" disabled")
+		case u.ExpiredAt(iam.Now()):
+			all = append(all, u.Username+" expired")
 		case u.Suspended():
 			all = append(all, u.Username+" suspended")
 		case iam.Unusable(u.PasswordHash):

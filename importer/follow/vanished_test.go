@@ -38,14 +38,14 @@ func TestVanishedRestrictionLetsNobodyIn(t *testing.T) {
 		wantDoubtWithoutMapping(t, database, o, name)
 		_, err := source.Import(t.Context(), o.Options)
 		testimport.WantError(t, err, name)
-		wantShutOut(t, n, "user1 disabled, user2 disabled, user3 disabled")
+		wantShutOut(t, n, "user1 disabled, user2 expired, user3 disabled")
 		awaitDoubts(t, n, o.Name, "restriction")
 		testimport.Execute(t, database, fmt.Sprintf(rename, "other", name))
 	}
 
 	testimport.Execute(t, database, "ALTER TABLE users RENAME is_active TO enabled; DROP TABLE authenticator_apps")
 	testimport.CaughtUp(t, database, o)
-	wantShutOut(t, n, "user1 disabled, user2 disabled, user3 disabled")
+	wantShutOut(t, n, "user1 disabled, user2 expired, user3 disabled")
 
 	testimport.Execute(t, database, "ALTER TABLE users DROP enabled, DROP expires_at, DROP status")
 	source, err := importer.OpenAgain(t.Context(), database, mapping.Mapping{
