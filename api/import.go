@@ -51,6 +51,13 @@ type ImportRequest struct {
 	Sessions []ImportSession `json:"sessions,omitempty"`
 	Deleted  []ImportDeleted `json:"deleted,omitempty"`
 
+	// The scopes, roles and groups whose rows are gone. They lose the scopes, roles and parents that this import gave
+	// them, until a row with the same ID or name arrives. Their holders lose them through their own rows.
+	Paused []ImportDeleted `json:"paused,omitempty"`
+	// The scopes, roles, groups, users and clients that you have written from Keystone into the source. They belong to
+	// this import from now on, unless another import has them, and their next rows count as changed.
+	Exported []ImportDeleted `json:"exported,omitempty"`
+
 	// Linux names, UIDs and GIDs that users and groups used to have in the other system. Keystone never assigns these values to anybody
 	// else.
 	FormerPosix []ImportFormerPosix `json:"former_posix,omitempty"`
@@ -362,7 +369,8 @@ type Imports struct {
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
 	Next string   `json:"next,omitempty"` // To get the next page, send this value in the parameter `after`. Absent on the last page.
-	// The users in `ids` whom the import has suspended or reported as missing since their last valid row, even if they can sign in now.
+	// The `ids` that the import has suspended, paused or reported as missing since their last valid row. A user among
+	// them may have been enabled by hand.
 	InDoubt []string `json:"in_doubt,omitempty"`
 	// The users in `ids` whom a batch has marked with `deletes_later` since their last valid row.
 	AwaitingDeletion []string `json:"awaiting_deletion,omitempty"`

@@ -41,6 +41,10 @@ type ImportBatch struct {
 	APIKeys []iam.APIKey `cbor:"1490,keyasint,omitempty" since:"12"`
 	// Blocked are users and clients whose rows are too damaged to tell what access they have.
 	Blocked []BlockedAccount `cbor:"960,keyasint,omitempty"`
+	// Paused are scopes, roles and groups whose rows are gone; see pause.
+	Paused []ImportedKey `cbor:"1553,keyasint,omitempty" since:"12"`
+	// Exported are rows that an export has written into the source; see takeExported.
+	Exported []ImportedKey `cbor:"1554,keyasint,omitempty" since:"12"`
 	// StrictFactors changes iam.Import.StrictFactors.
 	StrictFactors *bool `cbor:"1270,keyasint,omitempty"`
 	// ExactRoles turns Settings.ImportDefaultRole off for this batch.
@@ -254,6 +258,7 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 		scopes:         map[string]iam.ID{},
 		defaultRoles:   defaultRoleCache{},
 		administrative: map[iam.ID]bool{},
+		records:        ImportRecords{Reader: &tx.Reader, Source: c.Source},
 	}
 
 	take := b.take
@@ -315,6 +320,8 @@ type importing struct {
 	givenRoles *givenRoles
 	// organizations is for findOrganization.
 	organizations *OrganizationFinder
+	// records finds the records of scopes, roles and groups by their local IDs.
+	records ImportRecords
 	// pending are notes about the current row, whose outcome is not known yet.
 	pending []ImportNote
 	// losses are the notes of watchLosses. They follow the other notes, because a row's first note gives the cause.
@@ -328,6 +335,14 @@ type importing struct {
 func (b *importing) take() error {
 	for _, key := range b.batch.Deleted {
 		b.delete(key)
+	}
+
+	for _, key := range b.batch.Paused {
+		b.pause(key)
+	}
+
+	for _, key := range b.batch.Exported {
+		b.takeExported(key)
 	}
 
 	if b.batch.OnlyCredentials {

@@ -29,7 +29,7 @@ func checkCursor(field, s string) error {
 
 // Validate implements Command.
 func (c *ImportBatch) Validate() error {
-	for _, err := range []error{checkSource(c.Source), checkCursor("after", c.After), checkCursor("cursor", c.Cursor), c.checkSync()} {
+	for _, err := range []error{checkSource(c.Source), checkCursor("after", c.After), checkCursor("cursor", c.Cursor), c.checkSync(), c.checkKeys()} {
 		if err != nil {
 			return err
 		}
@@ -113,6 +113,22 @@ func (s sieve) refuses(key ImportedKey, err error) bool {
 
 	*s.notes = append(*s.notes, note)
 	return true
+}
+
+// checkKeys checks Paused and Exported.
+func (c *ImportBatch) checkKeys() error {
+	isAccount := func(key ImportedKey) bool { return key.Kind == iam.ImportUser || key.Kind == iam.ImportClient }
+	isNoRow := func(key ImportedKey) bool { return !isAccount(key) && !canBePaused(key.Kind) }
+
+	switch {
+	case len(c.Paused)+len(c.Exported) > iam.MaxImportRows:
+		return iam.Invalid("paused", "and \"exported\" must together have at most %d entries", iam.MaxImportRows)
+	case slices.ContainsFunc(c.Paused, func(key ImportedKey) bool { return !canBePaused(key.Kind) }):
+		return iam.Invalid("paused", "may list only scopes, roles and groups")
+	case slices.ContainsFunc(c.Exported, isNoRow):
+		return iam.Invalid("exported", "may list only scopes, roles, groups, users and clients")
+	}
+	return nil
 }
 
 func checkKey(key ImportedKey) error {
@@ -285,6 +301,16 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 	for i := range c.Deleted {
 		p := next(store.Encode(&c.Deleted[i]))
 		p.Deleted = append(p.Deleted, c.Deleted[i])
+	}
+
+	for i := range c.Paused {
+		p := next(store.Encode(&c.Paused[i]))
+		p.Paused = append(p.Paused, c.Paused[i])
+	}
+
+	for i := range c.Exported {
+		p := next(store.Encode(&c.Exported[i]))
+		p.Exported = append(p.Exported, c.Exported[i])
 	}
 
 	for i := range c.Scopes {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -58,7 +59,7 @@ const (
 // group imports a group, and merges it with a local group of the same name.
 func (b *importing) group(row ImportedGroup) {
 	theirs, p := row.Group, partsOfGroup(row)
-	rec, known := b.known(iam.ImportGroup, theirs.ID)
+	rec, known := b.resume(iam.ImportGroup, theirs.ID, theirs.Name)
 	here, exists := b.groupHere(theirs, rec)
 	if known && !exists {
 		b.refuse(iam.ImportGroup, theirs.ID, "id", deletedHereReason)
@@ -137,6 +138,7 @@ func (b *importing) group(row ImportedGroup) {
 	}
 
 	rec.Marks = p.marks
+	rec.Given = slices.Concat(b.given(iam.ImportRole, row.Roles), b.given(iam.ImportGroup, row.Parents))
 	b.remember(rec)
 	b.done(iam.ImportGroup, theirs.ID, b.takePosix(posixOwnerOfGroup(g), row.Posix, outcome))
 }

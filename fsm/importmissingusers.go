@@ -48,14 +48,15 @@ func AwaitsDeletionSince(r *store.Reader, rec iam.Imported) iam.Time {
 	return max(rec.AwaitsSince, u.Suspension.Since)
 }
 
-// DeleteReplaced adds the users and clients to Deleted that await deletion, and whose username or client ID another
-// row needs. The proposer calls it.
+// DeleteReplaced adds the missing users, clients, roles and groups to Deleted whose names other rows need.
+// The proposer calls it.
 func (c *ImportBatch) DeleteReplaced(r *store.Reader) {
 	if c.WithholdGains || c.OnlyCredentials {
 		return
 	}
 
 	c.deleteReplacedClients(r)
+	c.deleteInTheWayOfRenames(r)
 
 	hasRow := make(map[iam.ID]bool, len(c.Users))
 	for i := range c.Users {

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
@@ -21,7 +22,7 @@ func (b *importing) scope(s iam.Scope) {
 	}
 
 	p := partsOfScope(s)
-	rec, known := b.known(iam.ImportScope, s.ID)
+	rec, known := b.resume(iam.ImportScope, s.ID, s.Name)
 	here, exists := b.tx.ScopeByName(s.Name)
 	marks := scopeDetails.marks(&s)
 	if known && exists && here.ID == rec.Local() && p.same(rec.Marks) && bytes.Equal(marks, rec.Details) {
@@ -125,7 +126,7 @@ func (b *importing) times(created, updated, hereCreated, hereUpdated iam.Time) (
 func (b *importing) role(row ImportedRole) {
 	r := row.Role
 	p := partsOfRole(row)
-	rec, known := b.known(iam.ImportRole, r.ID)
+	rec, known := b.resume(iam.ImportRole, r.ID, r.Name)
 	if same, _ := b.tx.RoleByName(iam.Fold(r.Name)); same.BuiltIn && same.IsPermanent() && !r.BuiltIn && (!known || rec.Local() != same.ID) {
 		b.renameBuiltInRole(same)
 	}
@@ -134,6 +135,11 @@ func (b *importing) role(row ImportedRole) {
 	marks := roleDetails.marks(&r)
 	switch {
 	case known && exists && here.ID == rec.Local() && p.same(rec.Marks) && bytes.Equal(marks, rec.Details):
+		if given := b.scopesGivenBy(row, here, rec); !slices.Equal(given, rec.Given) { // the record is from an earlier release
+			rec.Given = given
+			b.remember(rec)
+		}
+
 		b.done(iam.ImportRole, r.ID, iam.ImportUnchanged)
 		return
 	case b.refusesFed(iam.ImportRole, r.ID, here.Fed):
@@ -169,6 +175,7 @@ func (b *importing) role(row ImportedRole) {
 	}
 
 	rec = adopt(rec, iam.ImportRole, r.ID, here.ID, known, exists)
+	rec.Given = b.scopesGivenBy(row, here, rec)
 	outcome := outcomeOf(exists, bytes.Equal(store.Encode(&here), store.Encode(&n)))
 	if outcome != iam.ImportUnchanged {
 		n.Version = b.m.Index
@@ -206,10 +213,24 @@ func (b *importing) scopesOf(row ImportedRole, here iam.Role, exists bool, rec i
 	if exists && fixed(b.tx, here.Name) {
 		scopes = distinct(append(scopes, here.Scopes...))
 	}
+	if rec.Local() == here.ID {
+		scopes = distinct(append(scopes, b.ownScopes(here.Scopes, rec, partScopes)...))
+	}
 	if b.takesRest {
 		return p.withoutAdditions(partScopes, scopes, here.Scopes)
 	}
 	return scopes
+}
+
+// scopesGivenBy returns a role's iam.Imported.Given. An importer whose source has no scopes repeats those of the role
+// that has the row's name here. Such a row gives nothing.
+func (b *importing) scopesGivenBy(row ImportedRole, here iam.Role, rec iam.Imported) []iam.ID {
+	given := b.given(iam.ImportScope, row.Scopes)
+	repeatsRole := !rec.Here.IsZero() && len(rec.Given) == 0 && slices.Equal(given, distinct(here.Scopes))
+	if repeatsRole {
+		return nil
+	}
+	return given
 }
 
 func partsOfScope(s iam.Scope) *columnGroups {

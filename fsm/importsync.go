@@ -53,14 +53,16 @@ func (b *importing) takesNewPassword(row ImportedUser, old, wanted iam.User) boo
 func (b *importing) takeOnlyLosses() {
 	for _, row := range b.batch.Roles {
 		rec, _ := b.known(iam.ImportRole, row.Role.ID)
-		if here, exists := b.tx.Role(rec.Local()); exists {
+		if here, exists := b.tx.Role(rec.Local()); exists && !rec.Missing {
 			row.Role.Name = here.Name // applications give rights by the name
 			b.takeRestOfRow(iam.ImportRole, row.Role.ID, func() { b.role(row) })
 		}
 	}
 
 	for _, row := range b.batch.Groups {
-		b.takeRestOfRow(iam.ImportGroup, row.Group.ID, func() { b.group(row) })
+		if rec, _ := b.known(iam.ImportGroup, row.Group.ID); !rec.Missing {
+			b.takeRestOfRow(iam.ImportGroup, row.Group.ID, func() { b.group(row) })
+		}
 	}
 
 	for _, row := range b.batch.Users {

@@ -27,7 +27,6 @@ func (s *Sender) DoubtVanished(ctx context.Context) (doubt, err error) {
 	}
 
 	s.Source.HasIncompleteRows = drift.HasIncompleteRows
-	s.Source.MayLackUsers = s.Source.MayLackUsers || drift.MayLackUsers
 	return drift.Doubt, nil
 }
 

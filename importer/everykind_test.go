@@ -182,6 +182,19 @@ func copyEveryKind(t *testing.T, method string) {
 	if err := stop(); err != nil {
 		t.Fatal(err)
 	}
+	if v := testimport.Differences(t, database, target); len(v.Paused) != 3 {
+		t.Errorf("these are paused: %v", v.Paused)
+	}
+
+	deleting := testimport.Syncing(t, target)
+	if method != follow.Logical { // the parallel runs can't share a slot
+		deleting.Method = follow.Polling
+	}
+
+	deleting.Sessions = true
+	deleting.DeleteMissing = true
+	testimport.CaughtUp(t, database, deleting)
+
 	if left, err := target.Operator().Groups(t.Context(), client.ListQuery{}); err != nil || len(left.Groups) > 0 {
 		t.Errorf("groups are left: %+v, %v", left.Groups, err)
 	}

@@ -105,6 +105,9 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	if err == nil {
 		err = send.findMissingClients(ctx, read)
 	}
+	if err == nil {
+		err = send.pauseMissing(ctx, read)
+	}
 	if err != nil {
 		read.Disconnect(ctx)
 		return report, stopped(ctx, err)
@@ -135,7 +138,7 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 			if err := send.revokeMissingKeys(groupCtx); err != nil {
 				return err
 			}
-			return send.deleteGoneGroups(groupCtx, s)
+			return send.deleteRows(groupCtx, schema.Groups, send.deletedGroups)
 		})
 	})
 
@@ -174,6 +177,7 @@ type Sender struct {
 	// missing are the users to suspend at the end; see findMissing.
 	missing        []string
 	missingClients missingClients
+	deletedGroups  []string // their rows are marked as deleted
 	predecessors   predecessors
 	Namesakes      Namesakes
 
@@ -318,7 +322,8 @@ func (s *Sender) Send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 		}
 	}
 
-	if r.Cursor == r.After && !r.DryRun && len(r.BlockedUsers)+len(r.BlockedClients) == 0 && r.Sync == nil {
+	keepsCursor := len(r.BlockedUsers)+len(r.BlockedClients)+len(r.Paused)+len(r.Exported) > 0 || r.Sync != nil
+	if r.Cursor == r.After && !r.DryRun && !keepsCursor {
 		return answer, nil // the batch has only unrepresentable rows, which come before the first valid ID
 	}
 

@@ -3,8 +3,6 @@ package importer
 import (
 	"cmp"
 	"context"
-	"maps"
-	"math"
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
@@ -25,26 +23,21 @@ func (s *Sender) findMissingClients(ctx context.Context, read *source.Reader) er
 		return nil
 	}
 
-	ids, err := s.ImportedIDs(ctx, s.Options.Name, schema.Clients, math.MaxInt)
+	absent, err := s.FindAbsent(ctx, read, schema.Clients)
 	if err != nil {
 		return err
 	}
 
-	missing, err := read.WithoutRow(ctx, schema.Clients, ids, "")
-	if err != nil {
-		return err
-	}
-
-	s.missingClients.ids = slices.Sorted(maps.Keys(missing))
-	working, err := s.WouldDisable(ctx, s.missingClients.ids)
-	if working > cmp.Or(s.Options.MostSuspended, iam.MostVanished(len(ids))) {
+	s.missingClients.ids = absent.Missing
+	working, err := s.wouldDisable(ctx, s.missingClients.ids)
+	if working > cmp.Or(s.Options.MostSuspended, iam.MostVanished(len(absent.IDs))) {
 		s.missingClients = missingClients{atBrake: working}
 	}
 	return err
 }
 
-// WouldDisable asks the cluster how many of the clients it would disable.
-func (s *Sender) WouldDisable(ctx context.Context, ids []string) (clients int, err error) {
+// wouldDisable asks the cluster how many of the clients it would disable.
+func (s *Sender) wouldDisable(ctx context.Context, ids []string) (clients int, err error) {
 	for chunk := range slices.Chunk(ids, s.Options.Batch) {
 		trial := api.ImportRequest{
 			Source:         s.Options.Name,
@@ -75,16 +68,12 @@ func (s *Sender) disableMissingClients(ctx context.Context) error {
 	}
 
 	for chunk := range slices.Chunk(missing.ids, s.Options.Batch) {
-		answer, err := s.Send(ctx, api.ImportRequest{
+		if err := s.sendAndRecord(ctx, schema.Clients, api.ImportRequest{
 			Cursor:         cmp.Or(s.State.Cursor, source.Position{Table: schema.Clients.Name}.String()),
 			BlockedClients: chunk,
 			RowsMissing:    true,
 			DeletesLater:   true, // so that their API keys return with their rows
-		})
-		if err != nil {
-			return err
-		}
-		if err := s.record(b, answer); err != nil {
+		}); err != nil {
 			return err
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -46,8 +44,8 @@ func (s *Sender) CheckPermissions(ctx context.Context) error {
 
 // MissingUser is a user of the cluster whose row is gone.
 type MissingUser struct {
-	ID, Username, Email                    string
-	IsActive, IsSuspended, NeedsSuspension bool
+	ID, Username, Email string
+	IsActive            bool
 }
 
 // DescribeMissing leaves out the users who were deleted in the cluster.
@@ -62,11 +60,10 @@ func (s *Sender) DescribeMissing(ctx context.Context, ids []string) (users []Mis
 		}
 
 		users = append(users, MissingUser{
-			ID:          id,
-			Username:    u.Username,
-			Email:       u.Email,
-			IsActive:    u.IsActive,
-			IsSuspended: slices.Contains(u.SuspendedBy, iam.DoubtOfImport.Sources()[0]),
+			ID:       id,
+			Username: u.Username,
+			Email:    u.Email,
+			IsActive: u.IsActive,
 		})
 	}
 	return users, nil
@@ -107,47 +104,14 @@ func ReusedNames(ctx context.Context, r *source.Reader, users []MissingUser) (ma
 	})
 }
 
-// ImportedIDs returns the IDs of up to most rows that an import has brought.
-func (s *Sender) ImportedIDs(ctx context.Context, name string, of *schema.Table, most int) ([]string, error) {
-	rows, err := s.ImportedRows(ctx, name, of, most)
-	return rows.IDs[:min(len(rows.IDs), most)], err
-}
-
-// ImportedRows fetches pages of the rows that an import has brought, until it has enough rows or all of them.
-func (s *Sender) ImportedRows(ctx context.Context, name string, of *schema.Table, enough int) (rows api.ImportedRows, err error) {
-	rows.WaitedSeconds = map[string]int64{}
-	for after := ""; ; {
-		var page api.ImportedRows
-		err := s.WithRetries(ctx, func(ctx context.Context, c *client.Client) (err error) {
-			page, err = c.ImportedRows(ctx, name, of.Kind, after)
-			return err
-		})
-
-		rows.IDs = append(rows.IDs, page.IDs...)
-		rows.InDoubt = append(rows.InDoubt, page.InDoubt...)
-		rows.AwaitingDeletion = append(rows.AwaitingDeletion, page.AwaitingDeletion...)
-		maps.Copy(rows.WaitedSeconds, page.WaitedSeconds)
-		if err != nil || page.Next == "" || len(rows.IDs) >= enough {
-			return rows, s.Refusal(err)
-		}
-
-		after = page.Next
-	}
-}
-
 // findMissing counts, before an import, the users who have access and whose rows are gone.
 func (s *Sender) findMissing(ctx context.Context, read *source.Reader) error {
-	ids, err := s.ImportedIDs(ctx, s.Options.Name, schema.Users, math.MaxInt)
-	if err != nil {
+	absent, err := s.FindAbsent(ctx, read, schema.Users)
+	if err != nil || len(absent.Missing) == 0 {
 		return err
 	}
 
-	missing, err := read.WithoutRow(ctx, schema.Users, ids, "")
-	if err != nil || len(missing) == 0 {
-		return err
-	}
-
-	s.missing = slices.Sorted(maps.Keys(missing))
+	s.missing = absent.Missing
 	for chunk := range slices.Chunk(s.missing, s.Options.Batch) {
 		n, err := s.wouldSuspend(ctx, &api.ImportRequest{BlockedUsers: chunk})
 		if err != nil {
@@ -155,7 +119,7 @@ func (s *Sender) findMissing(ctx context.Context, read *source.Reader) error {
 		}
 		s.Report.MissingUsers += n
 	}
-	return s.findPredecessors(ctx, read, len(ids))
+	return s.findPredecessors(ctx, read, len(absent.IDs))
 }
 
 // suspendMissing suspends the users that findMissing found, within the cluster's brake. It does not move the cursor.

@@ -104,3 +104,27 @@ func (s *Sender) noteSharedGroups(ctx context.Context, groups []api.ImportGroup)
 	}
 	return notes, nil
 }
+
+// clusterGroups returns the groups of the cluster by id.
+func (s *Sender) clusterGroups(ctx context.Context) (map[string]api.Group, error) {
+	all := map[string]api.Group{}
+	for query := (client.ListQuery{PerPage: 100}); ; {
+		var page api.Groups
+		if err := s.WithRetries(ctx, func(ctx context.Context, c *client.Client) (err error) {
+			page, err = c.Groups(ctx, query)
+			return err
+		}); err != nil {
+			return nil, s.Refusal(err)
+		}
+
+		for _, g := range page.Groups {
+			all[g.ID] = g
+		}
+
+		if page.NextCursor == nil {
+			return all, nil
+		}
+
+		query.Cursor = *page.NextCursor
+	}
+}

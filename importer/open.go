@@ -21,7 +21,6 @@ type Source struct {
 
 	// The results of doubtVanished.
 	Vanished          error
-	MayLackUsers      bool
 	HasIncompleteRows bool
 }
 

@@ -57,7 +57,6 @@ func (c *comparison) hasForgottenMapping(record []string) bool {
 		return true
 	}
 
-	c.found.MayLackUsers = slices.ContainsFunc(missing, selectsUsers)
 	if stillApplies {
 		c.cluster.Say("warning: " + lacksMapping + "If you did not leave it out on purpose, run the command again with --mapping.")
 	}

@@ -16,11 +16,6 @@ func parseRuleLine(line string) (shape *schema.Table, subject string) {
 	return cmp.Or(schema.Find(words[min(2, len(words)-1)]), schema.Users), words[len(words)-1] // the decisions are about users
 }
 
-func selectsUsers(line string) bool {
-	shape, subject := parseRuleLine(line)
-	return shape == schema.Users && (subject == "query" || subject == "table")
-}
-
 // withoutRenamed leaves out the rules whose table or column now has a name that needs no mapping.
 func (d *Draft) withoutRenamed(missing, record []string) []string {
 	added := iam.Without(d.mappedRules(), record)

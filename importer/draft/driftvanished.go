@@ -19,7 +19,6 @@ import (
 type Drift struct {
 	Doubt             error // a reason to suspect that the database has lost a restriction
 	HasIncompleteRows bool  // the rows would erase data that earlier runs have imported
-	MayLackUsers      bool  // the last run read the users from another table or a query
 	IsUnrecorded      bool  // the draft has guessed, and there is no record to compare it with
 }
 

@@ -1,14 +1,13 @@
 package follow
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"slices"
 
-	"github.com/jackc/pgx/v5"
-
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/importer/internal/naming"
 	"github.com/keystone-auth/keystone/importer/schema"
 	"github.com/keystone-auth/keystone/importer/source"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -26,131 +25,6 @@ func (e *MassDeletionError) Error() string {
 	return fmt.Sprintf("%d of the %d rows imported from %s are gone from the source. Losing so many rows looks like a mistake, so Keystone deleted nothing. "+
 		"Check that this is the right database. If the deletion was intended, allow it with --most-deleted %[1]d",
 		e.Gone, e.Imported, e.Table)
-}
-
-// gone deletes the rows that the source no longer has, unless they are too many or their table is empty. For users and
-// clients, see sortGoneUsers and sortGoneClients.
-func (y *syncer) gone(ctx context.Context) error {
-	deleted := map[*schema.Table][]string{}
-	var suspended, delayed, disabled []string
-	var tooMany, refused error
-	empty, err := y.reviewTruncated(ctx)
-	if err != nil {
-		return err
-	}
-
-	for _, s := range schema.DeleteOrder {
-		if y.source.Tables[s] == nil || (s == schema.Tokens && !y.o.Sessions) {
-			continue // nothing of that kind is followed
-		}
-
-		l, err := y.lossOf(ctx, s)
-		if err != nil {
-			return err
-		}
-
-		refused = cmp.Or(refused, l.tooMany)
-		if l.empty != nil {
-			empty = l.empty
-			continue
-		}
-
-		tooMany = cmp.Or(tooMany, l.tooMany)
-		deleted[s] = slices.Concat(l.deleted, l.due)
-		delayed = append(delayed, l.delayed...)
-		disabled = append(disabled, l.disabled...)
-		suspended = slices.Concat(suspended, l.suspended, l.stillSuspended)
-	}
-
-	if empty == nil && y.doubts[iam.SyncDoubtsUnreadable] == nil {
-		y.truncated = nil
-		y.hadEmptyTable = false
-	}
-
-	y.hadEmptyTable = y.hadEmptyTable || empty != nil
-	y.source.MayLackUsers = false
-	y.refusedDeletion = refused
-	y.deletionsWait = tooMany != nil
-	y.setDoubt(iam.SyncDoubtsEmptyTable, empty)
-	y.setDoubt(iam.SyncDoubtsDeletion, tooMany)
-
-	if err := y.suspendMissing(ctx, suspended, false); err != nil {
-		return err
-	}
-	if err := y.delayDeletions(ctx, delayed); err != nil {
-		return err
-	}
-	if err := y.suspendMissingClients(ctx, disabled); err != nil {
-		return err
-	}
-
-	for _, s := range schema.DeleteOrder {
-		if deleted[s], err = y.postponeDeletions(ctx, s, deleted[s]); err != nil {
-			return err
-		}
-	}
-
-	p := &request{y: y}
-	if err := p.deleteAdmitted(ctx, deleted); err != nil {
-		return err
-	}
-	return p.flush(ctx)
-}
-
-// loss lists the rows that one table has lost, and the reasons to suspect a mistake.
-type loss struct {
-	deleted, suspended []string
-	delayed            []string // users to suspend now, and to delete later
-	disabled           []string // clients to disable now, and to delete later
-	due                []string // users or clients whose delay is over
-	counted            int      // users or clients that counted toward the limit when their delay began
-	stillSuspended     []string // the cluster may not know yet that their rows are gone
-	waiting            int      // users whom a mass deletion has suspended, or clients that count toward the limit
-	tooMany, empty     error
-}
-
-func (y *syncer) lossOf(ctx context.Context, s *schema.Table) (l loss, err error) {
-	missing, imported, err := y.missingRows(ctx, s)
-	if err != nil {
-		return l, err
-	}
-
-	switch s {
-	case schema.Users:
-		l, err = y.sortGoneUsers(ctx, missing, imported)
-	case schema.Clients:
-		l, err = y.sortGoneClients(ctx, missing)
-	default:
-		l.deleted = missing
-	}
-	if err != nil {
-		return l, err
-	}
-
-	gone := len(missing) - l.counted
-	imported -= l.counted
-	isAllowed := y.allowsLoss(s, gone)
-	if y.admitDeletions(s, len(l.deleted)+len(l.delayed)+len(l.suspended)+l.waiting, imported) != nil {
-		l.tooMany = &MassDeletionError{Table: s.Name, Gone: gone, Imported: imported}
-		if s == schema.APIKeys { // holdBack lets their revocations pass
-			l.deleted = nil
-		}
-	}
-
-	deletesUnasked := !isAllowed && (y.wasEmptied(s) || (s == schema.Users && !y.o.DeleteMissing && !y.source.Exported))
-	if l.tooMany == nil && !deletesUnasked {
-		return l, nil
-	}
-
-	t := y.source.Tables[s]
-	isEmpty, err := y.read.IsEmpty(ctx, t)
-	if isEmpty {
-		l.empty = fmt.Errorf("the table %s is empty. Restore its rows, or allow their deletion with --most-deleted %d", t.Relation.Name, gone)
-		if s != schema.Users && l.tooMany == nil { // it was truncated, which fails every run with UntilIdle
-			y.truncation = cmp.Or(y.truncation, l.empty)
-		}
-	}
-	return l, err
 }
 
 // allowsLoss tells whether the operator has allowed that so many rows of a table are gone.
@@ -234,26 +108,8 @@ func (y *syncer) admitKeys(ctx context.Context, gone map[*schema.Table][]string)
 	return nil
 }
 
-// deleteKeys deletes the rows with these keys at the source, or none if there are too many of any table.
-func (p *request) deleteKeys(ctx context.Context, gone map[*schema.Table][]string) error {
-	if err := p.y.admitKeys(ctx, gone); err != nil {
-		return err
-	}
-	return p.deleteAdmitted(ctx, gone)
-}
-
-// deleteOrSuspendKeys is deleteKeys for keys whose rows may be gone, and not only marked as deleted.
-func (p *request) deleteOrSuspendKeys(ctx context.Context, conn *pgx.Conn, gone map[*schema.Table][]string) error {
-	if err := p.y.admitKeys(ctx, gone); err != nil {
-		return err
-	}
-	if err := p.y.suspendLeavers(ctx, conn, gone); err != nil {
-		return err
-	}
-	return p.deleteAdmitted(ctx, gone)
-}
-
-func (p *request) deleteAdmitted(ctx context.Context, gone map[*schema.Table][]string) error {
+// deleteAll deletes the rows with these keys at the source, or with these IDs in the cluster.
+func (p *request) deleteAll(ctx context.Context, gone map[*schema.Table][]string) error {
 	for _, s := range schema.DeleteOrder {
 		for _, id := range gone[s] {
 			if err := p.delete(ctx, s, id); err != nil {
@@ -262,4 +118,33 @@ func (p *request) deleteAdmitted(ctx context.Context, gone map[*schema.Table][]s
 		}
 	}
 	return nil
+}
+
+// holdDeletions takes the deletions of scopes, roles and groups out of a request, for deleteHeld.
+func (y *syncer) holdDeletions(r *api.ImportRequest) {
+	r.Deleted = slices.DeleteFunc(r.Deleted, func(d api.ImportDeleted) bool {
+		waits := y.held != nil && slices.ContainsFunc(schema.Named, func(s *schema.Table) bool { return s.Kind == d.Kind })
+		if waits {
+			y.held[d.Kind] = append(y.held[d.Kind], d.ID)
+		}
+		return waits
+	})
+}
+
+// deleteHeld deletes scopes, roles and groups after the other rows have been sent. By then no row names them any more,
+// and one that the source has created again under a new ID has continued under that ID.
+func (y *syncer) deleteHeld(ctx context.Context) error {
+	gone := map[*schema.Table][]string{}
+	for _, s := range schema.Named {
+		gone[s] = naming.Distinct(y.held[s.Kind])
+	}
+
+	y.held = nil
+	defer func() { y.held = map[string][]string{} }()
+
+	p := &request{y: y}
+	if err := p.deleteAll(ctx, gone); err != nil {
+		return err
+	}
+	return p.flush(ctx)
 }

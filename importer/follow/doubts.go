@@ -113,6 +113,7 @@ func dropAllButBlocks(r *api.ImportRequest) {
 	}
 
 	r.RefusedUsers = nil
+	r.Paused = nil
 }
 
 // reportWhenDue tells the cluster that a continuous sync is alive, and which doubts it has.

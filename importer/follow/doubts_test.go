@@ -159,11 +159,12 @@ func TestLeavingAViewSuspends(t *testing.T) {
 
 	testimport.Execute(t, database, "DROP VIEW users; ALTER TABLE behind.users SET SCHEMA public; DELETE FROM users WHERE id = 6")
 	o.MaxDeleted = 100
-	if got := testimport.CaughtUp(t, database, o); got.Deleted != 1 {
+	if got := testimport.CaughtUp(t, database, o); got.Deleted != 0 {
 		t.Errorf("from a plain table: %+v", got)
 	}
 
-	wantShutOut(t, n, "user4 suspended")
+	wantShutOut(t, n, "user4 suspended, user6 suspended")
+	wantAwaitingDeletion(t, n, 2)
 	o.DeleteMissing = true
 	testimport.CaughtUp(t, database, o)
 	wantShutOut(t, n, "")

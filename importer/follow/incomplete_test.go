@@ -97,8 +97,8 @@ func TestTruncatedSmallTableDeletesNothing(t *testing.T) {
 	}
 
 	o.MaxDeleted = 1
-	if got := testimport.CaughtUp(t, database, o); got.Deleted != 1 || got.InDoubt {
-		t.Errorf("once the deletion is allowed: %+v", got)
+	if got := testimport.CaughtUp(t, database, o); got.Deleted != 0 || got.Updated != 1 || got.InDoubt {
+		t.Errorf("once the loss is allowed: %+v", got)
 	}
 }
 

@@ -26,8 +26,6 @@ type seen struct {
 
 	notes, earlierNotes map[uint64]bool // digests of the notes since the last comparison, and of those before it
 
-	missing, earlierMissing map[source.RowID]time.Time // since when, in this comparison and the last; see postponeDeletions
-
 	refused   map[source.RowID]uint64 // digests of the rows that the cluster has refused since retriedAt
 	resting   map[source.RowID]uint64 // refused rows that the current comparison does not send again
 	retriedAt time.Time
@@ -38,7 +36,6 @@ func newSeen() *seen {
 		seed:    maphash.MakeSeed(),
 		rows:    map[source.RowID]uint64{},
 		notes:   map[uint64]bool{},
-		missing: map[source.RowID]time.Time{},
 		refused: map[source.RowID]uint64{},
 	}
 }
@@ -104,6 +101,10 @@ func (s *seen) sift(r *api.ImportRequest) map[source.RowID]uint64 {
 		was, known := s.rows[key]
 		news[key] = deletedDigest
 		return known && was == deletedDigest
+	})
+
+	r.Paused = slices.DeleteFunc(r.Paused, func(d api.ImportDeleted) bool {
+		return !s.isNew(news, source.RowID{Kind: d.Kind, ID: d.ID}, "paused")
 	})
 
 	s.siftRefusedUsers(r, news)
@@ -275,10 +276,6 @@ func (y *syncer) compareAll(ctx context.Context) error {
 	y.seen.resting = maps.Clone(y.seen.refused)
 	err := y.everything(ctx, source.Position{})
 	y.seen.resting = nil
-	if err == nil {
-		y.seen.earlierMissing = y.seen.missing
-		y.seen.missing = map[source.RowID]time.Time{}
-	}
 	return err
 }
 
@@ -332,6 +329,12 @@ func (y *syncer) updated(ctx context.Context, since time.Time) error {
 				return err
 			}
 
+			if s == schema.Roles && len(page) > 0 { // one of them may have the name of a role that is gone
+				if err := y.pauseAbsent(ctx, s); err != nil {
+					return err
+				}
+			}
+
 			for _, one := range page {
 				after[0], _ = one.Value("updated_at")
 				after[1], _ = one.Value("id")
@@ -350,20 +353,19 @@ func (y *syncer) updated(ctx context.Context, since time.Time) error {
 		}
 	}
 
-	for s := range gone {
-		var err error
-		if gone[s], err = y.withoutTakenOver(ctx, s, gone[s]); err != nil {
-			return err
-		}
-	}
-
-	if err := p.deleteKeys(ctx, gone); err != nil {
+	if err := y.admitKeys(ctx, gone); err != nil {
 		return err
 	}
-	if err := p.flush(ctx); err != nil || len(p.waits) == 0 {
+	if err := p.deleteAll(ctx, gone); err != nil {
 		return err
 	}
-	return y.read.WithRetries(ctx, func(conn *pgx.Conn) error { return y.settle(ctx, conn, p.waits) })
+	if err := p.flush(ctx); err != nil {
+		return err
+	}
+	if err := y.read.WithRetries(ctx, func(conn *pgx.Conn) error { return y.settle(ctx, conn, p.waits) }); err != nil {
+		return err
+	}
+	return y.deleteHeld(ctx)
 }
 
 func (p *request) addAllGroups(ctx context.Context) error {

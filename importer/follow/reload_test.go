@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
+	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
@@ -42,9 +43,8 @@ func TestReloadInStepsDeletesNobody(t *testing.T) {
 				wantShutOut(t, n, "user1 disabled")
 
 				testimport.Execute(t, database, "DELETE FROM users WHERE id <= 2")
-				if got := testimport.CaughtUp(t, database, o); got.Deleted != 2 {
-					t.Errorf("an ordinary deletion after the reload: %+v", got)
-				}
+				testimport.CaughtUp(t, database, o)
+				wantAwaitingDeletion(t, n, 2)
 			})
 		}
 	}
@@ -71,8 +71,14 @@ func TestUserWhoIsEnabledDuringAReloadIsKept(t *testing.T) {
 	testimport.Execute(t, database, "INSERT INTO users SELECT * FROM saved.rows WHERE id <= 2")
 	testimport.CaughtUp(t, database, o)
 	testimport.Execute(t, database, "DELETE FROM users WHERE id <= 2")
-	if got := testimport.CaughtUp(t, database, o); got.Deleted != 2 {
-		t.Errorf("an ordinary deletion after the reload: %+v", got)
+	testimport.CaughtUp(t, database, o)
+	wantAwaitingDeletion(t, n, 2)
+}
+
+func wantAwaitingDeletion(t *testing.T, n *testcluster.Node, users int) {
+	t.Helper()
+	if rows := checked(n.Operator().ImportedRows(t.Context(), "old", "user", ""))(t); len(rows.WaitedSeconds) != users {
+		t.Errorf("these await deletion: %v, want %d users", rows.WaitedSeconds, users)
 	}
 }
 
@@ -266,15 +272,6 @@ func TestPollingKeepsOtherRowsThroughAReload(t *testing.T) {
 	if err := stop(); err != nil {
 		t.Fatal(err)
 	}
-
-	o.ReviewEvery = 5 * o.FullEvery
-	stop = testimport.SyncInBackground(t, source, o)
-	compared()
-	testimport.Execute(t, database, noNamedRows)
-	testwait.Until(t, "the delay ends", func() bool { return compared().Deleted == 3 }) // the client waits longer
-	if err := stop(); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestRoleAndScopeThatReturnUnderNewIDsStay(t *testing.T) {
@@ -306,8 +303,16 @@ func TestRoleAndScopeThatReturnUnderNewIDsStay(t *testing.T) {
 			}
 
 			testimport.Execute(t, database, "DELETE FROM roles; DELETE FROM scopes")
-			if got := testimport.CaughtUp(t, database, o); got.Deleted != 2 {
+			if got := testimport.CaughtUp(t, database, o); got.Deleted != 0 {
 				t.Errorf("after their deletion: %+v", got)
+			}
+			if v := testimport.Differences(t, database, n); !v.Same || len(v.Paused) != 2 {
+				t.Errorf("verify: %+v", v)
+			}
+
+			o.DeleteMissing = true
+			if got := testimport.CaughtUp(t, database, o); got.Deleted != 2 {
+				t.Errorf("with --delete-missing: %+v", got)
 			}
 		})
 	}
@@ -353,10 +358,9 @@ func TestSyncFollowsARecreatedRole(t *testing.T) {
 				testimport.Eventually(t, database, n)
 			}
 
-			testwait.Until(t, "the role is gone", func() bool {
-				_, err := n.Operator().Role(t.Context(), "author")
-				return err != nil
-			})
+			if v := testimport.Differences(t, database, n); !slices.Equal(v.Paused, []string{"role author"}) {
+				t.Errorf("these are paused: %v", v.Paused)
+			}
 		})
 	}
 }

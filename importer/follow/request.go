@@ -140,13 +140,14 @@ func (y *syncer) remember(refused []source.RowKey) {
 // so their notes are not reported yet.
 func (y *syncer) ship(ctx context.Context, b *source.Batch, onConflict string, hold bool) (waits []source.RowKey, err error) {
 	users, clients := y.holdBack(&b.Request)
-	if err := y.suspendMissing(ctx, users, false); err != nil {
+	if err := y.pause(ctx, schema.Users, users); err != nil {
 		return nil, err
 	}
-	if err := y.suspendMissingClients(ctx, clients); err != nil {
+	if err := y.pause(ctx, schema.Clients, clients); err != nil {
 		return nil, err
 	}
 
+	y.holdDeletions(&b.Request)
 	news := y.seen.sift(&b.Request)
 	y.count(api.ImportResponse{}, b.Refused)
 
@@ -173,16 +174,6 @@ func (y *syncer) ship(ctx context.Context, b *source.Batch, onConflict string, h
 
 	named := b.ByKey(answer.Notes)
 	for i, n := range answer.Notes {
-		deletion := api.ImportDeleted{Kind: n.Kind, ID: n.ID}
-		isHeld := y.held != nil && slices.Contains(b.Request.Deleted, deletion) &&
-			n.Outcome == api.ImportRefused && mayBeHeld(n.Kind)
-		if isHeld {
-			y.seen.withdraw(news, source.RowID{Kind: n.Kind, ID: n.ID}) // it is sent again
-			y.held[deletion] = true
-			later++
-			continue // deleteHeld retries once the referring rows have been sent
-		}
-
 		if n.Outcome == api.ImportRefused || n.Rule == string(iam.RuleOwnerAwaited) {
 			y.seen.withdraw(news, source.RowID{Kind: n.Kind, ID: n.ID})
 			y.seen.noteRefused(source.RowID{Kind: n.Kind, ID: n.ID})
@@ -210,11 +201,6 @@ func (y *syncer) ship(ctx context.Context, b *source.Batch, onConflict string, h
 
 	y.seen.learn(news)
 	return waits, nil
-}
-
-// mayBeHeld tells whether the cluster refuses to delete rows of a kind while other rows refer to them.
-func mayBeHeld(kind string) bool {
-	return kind == schema.Scopes.Kind || kind == schema.Roles.Kind || kind == schema.Groups.Kind
 }
 
 // conflicting tells whether a row was refused because of another row, so that it may be accepted later.

@@ -309,7 +309,8 @@ func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []source.RowKey
 		ids[shape] = slices.DeleteFunc(ids[shape], func(id string) bool { return !there[id] })
 	}
 
-	if err := y.planRolesAndScopes(ctx, gone); err != nil {
+	holders, err := y.addHolders(ctx, conn, ids, gone)
+	if err != nil {
 		return err
 	}
 
@@ -320,12 +321,19 @@ func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []source.RowKey
 		}
 	}
 
-	if err := y.planGroups(ctx, conn, ids, gone); err != nil {
+	if err := y.sortGroups(ctx, conn, ids); err != nil {
 		return err
 	}
 
-	p := &request{y: y, single: named <= y.o.Batch}
-	if err := p.deleteOrSuspendKeys(ctx, conn, gone); err != nil {
+	if err := y.admitKeys(ctx, gone); err != nil {
+		return err
+	}
+	if err := y.pauseKeys(ctx, conn, gone); err != nil {
+		return err
+	}
+
+	p := &request{y: y, single: named+holders <= y.o.Batch}
+	if err := p.deleteAll(ctx, gone); err != nil {
 		return err
 	}
 
@@ -347,7 +355,20 @@ func (y *syncer) apply(ctx context.Context, conn *pgx.Conn, rows []source.RowKey
 	if err := p.end(ctx, conn); err != nil {
 		return err
 	}
-	return y.deleteHeld(ctx, conn)
+	return y.deleteHeld(ctx)
+}
+
+// sortGroups puts the changed groups of a round into the order for sending.
+func (y *syncer) sortGroups(ctx context.Context, conn *pgx.Conn, changed map[*schema.Table][]string) (err error) {
+	if len(changed[schema.Groups]) == 0 {
+		return nil
+	}
+
+	t := y.source.Tables[schema.Groups]
+	sql := "SELECT " + t.Column("id") + "::text AS key FROM " + t.SQL() + " WHERE " + t.Among("id") + " ORDER BY " + t.Order()
+	rows, _ := conn.Query(ctx, sql, changed[schema.Groups]) // CollectRows returns its error
+	changed[schema.Groups], err = pgx.CollectRows(rows, pgx.RowTo[string])
+	return err
 }
 
 // present tells which of the IDs exist in the source.

@@ -102,8 +102,8 @@ func TestSyncLeavesTheSourceWritable(t *testing.T) {
 			testimport.CaughtUp(t, database, o)
 			testimport.Execute(t, database, "UPDATE users SET bio = 'new' WHERE id = 1", "DELETE FROM users WHERE id = 2")
 
-			if got := testimport.CaughtUp(t, database, o); got.Method != c.method || got.Updated != 1 || got.Deleted != 1 {
-				t.Errorf("%+v, want one update and one deletion by %s", got, c.method)
+			if got := testimport.CaughtUp(t, database, o); got.Method != c.method || got.Updated != 1 || got.Suspended != 1 {
+				t.Errorf("%+v, want one update and one suspension by %s", got, c.method)
 			}
 			if c.method == polling && testimport.Number(t, database, leftovers) != 0 {
 				t.Error("a slot or a published table is left")
@@ -203,6 +203,7 @@ func TestMassDeletionSuspends(t *testing.T) {
 				t.Fatalf("the sync ended with %v", err)
 			}
 
+			o.DeleteMissing = c.change == hard
 			o.Confirmed, o.FullEvery = map[string]int{"users": 10}, time.Hour
 			if got := testimport.CaughtUp(t, database, o); got.Deleted != 10 || got.InDoubt {
 				t.Errorf("once confirmed: %+v", got)

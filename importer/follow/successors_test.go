@@ -11,7 +11,6 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
-	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const byImport = "import"
@@ -160,7 +159,7 @@ func TestClientKeepsItsKeysThroughAReload(t *testing.T) {
 	})
 }
 
-func TestSyncDeletesMissingClientsLater(t *testing.T) {
+func TestSyncDeletesMissingClientsOnlyWhenAsked(t *testing.T) {
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		t.Run(method, func(t *testing.T) {
 			database, n := testimport.TenUsers(t)
@@ -168,7 +167,7 @@ func TestSyncDeletesMissingClientsLater(t *testing.T) {
 				INSERT INTO service_clients SELECT n, 'job' || n, 'h' FROM generate_series(1, 10) n`)
 			o := testimport.Syncing(t, n)
 			o.Method = method
-			o.DeleteAfter = iam.SuspensionTime
+			o.DeleteAfter = time.Nanosecond
 			testimport.CaughtUp(t, database, o)
 
 			for _, last := range []string{"2", "4"} { // those that wait don't add up to a mass deletion
@@ -178,22 +177,14 @@ func TestSyncDeletesMissingClientsLater(t *testing.T) {
 				}
 			}
 
-			soon := o
-			soon.DeleteAfter = time.Second
-			var deleted int64
-			testwait.Until(t, "the time is over", func() bool {
-				deleted += testimport.CaughtUp(t, database, soon).Deleted
-				return deleted == 4
-			})
-
 			testimport.Execute(t, database, "DELETE FROM service_clients WHERE id <= 8")
 			for range 2 {
-				testimport.WantError(t, follow.Sync(t.Context(), testimport.Open(t, database), o), "--most-deleted 4")
+				testimport.WantError(t, follow.Sync(t.Context(), testimport.Open(t, database), o), "--most-deleted")
 			}
 
-			o.MaxDeleted = 4
+			o.MaxDeleted = 8
 			o.DeleteMissing = true
-			if got := testimport.CaughtUp(t, database, o); got.Deleted != 4 {
+			if got := testimport.CaughtUp(t, database, o); got.Deleted != 8 {
 				t.Errorf("with --delete-missing: %+v", got)
 			}
 		})

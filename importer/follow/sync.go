@@ -43,7 +43,7 @@ type Options struct {
 	Overlap      time.Duration // how long after its updated_at a change may be committed
 	MaxDeleted   int           // how many rows of a table may be deleted in one step; 0 = a share of them
 	UntilIdle    bool          // end when the cluster has caught up
-	// DeleteMissing also deletes the missing users who would otherwise be suspended, or remain suspended.
+	// DeleteMissing deletes all missing rows, which would otherwise be paused.
 	DeleteMissing bool
 	// Confirmed allows, once, the deletions that a [MassDeletionError] has reported. It has the number of rows by
 	// table.
@@ -55,10 +55,10 @@ type Options struct {
 	CopyDoubt error
 	// Status is called after any progress, and once a second.
 	Status func(Status)
-	// ReviewEvery is the time between two searches for new tables and new profile entries; 0 = FullEvery. A sync that
-	// polls may also take that long to retry a refused row, or to delete a client, role, scope or group.
+	// ReviewEvery is the time between two searches for new tables and new profile entries; 0 = FullEvery. A sync may
+	// also take that long to retry a refused row, or to delete a user whose time is over.
 	ReviewEvery time.Duration
-	// DeleteAfter is how long a user whose row was deleted stays suspended, before the sync deletes them. 0 deletes at once.
+	// DeleteAfter is how long a user whose row is gone from a plain table stays suspended; 0 = iam.SuspensionTime.
 	DeleteAfter time.Duration
 	// Reopen, if not nil, makes a continuous sync start over after a failure. It opens the source as a new run would, and updates
 	// the options about copies.
@@ -80,14 +80,13 @@ type syncer struct {
 	kept   syncPlace // the position that is stored in the cluster
 	part   int       // numbers the requests, so that no two have the same cursor
 	retry  map[source.RowKey]bool
-	held   map[api.ImportDeleted]bool // groups, roles and scopes that could not be deleted because other rows referred to them
-	worked time.Time                  // when the source last answered
+	held   map[string][]string // by kind; see holdDeletions
+	worked time.Time           // when the source last answered
 	status statusBoard
 	seen   *seen // when polling
 
 	imported           map[*schema.Table]int // a lower bound on the rows that the cluster has from the source
 	createdPublication bool                  // in this run
-	groupsMayBeGone    bool                  // see goneGroups
 	publicationChecked time.Time             // see checkPublicationWhenDue
 	tablesReviewed     time.Time             // see reviewTablesWhenDue
 	leaversReviewed    time.Time             // see deleteLeaversWhenDue
@@ -149,6 +148,7 @@ func newSyncer(s *importer.Source, o Options) *syncer {
 	s.SetName(o.Name)
 	o.RateLimits = o.RateLimits || s.Exported
 	o.ReviewEvery = cmp.Or(o.ReviewEvery, o.FullEvery)
+	o.DeleteAfter = cmp.Or(o.DeleteAfter, iam.SuspensionTime)
 	if o.Slot == "" {
 		o.Slot = SlotName(o.Name)
 	}
@@ -179,7 +179,7 @@ func newSyncer(s *importer.Source, o Options) *syncer {
 		source:     s,
 		o:          o,
 		retry:      map[source.RowKey]bool{},
-		held:       map[api.ImportDeleted]bool{},
+		held:       map[string][]string{},
 		imported:   map[*schema.Table]int{},
 		doubts:     map[string]error{},
 		warned:     map[string]bool{},

@@ -52,7 +52,7 @@ func TestSyncFollows(t *testing.T) {
 	testimport.Execute(t, database, "DELETE FROM users WHERE id IN (SELECT id FROM users ORDER BY id DESC LIMIT 10)", "UPDATE users SET bio = 'between import and sync'")
 	first := testimport.CaughtUp(t, database, o)
 	testimport.Same(t, database, c)
-	if first.Suspended != 0 || first.Deleted != 10 || first.Updated == 0 || first.Created != 0 {
+	if first.Suspended != 10 || first.Deleted != 0 || first.Updated == 0 || first.Created != 0 {
 		t.Errorf("%+v", first)
 	}
 	testimport.Execute(t, database, writes...)
@@ -74,7 +74,7 @@ func TestSyncFollows(t *testing.T) {
 	}
 	fourth := testimport.CaughtUp(t, database, o)
 	testimport.Same(t, database, c)
-	if fourth.Created != 0 || fourth.Deleted != 1 {
+	if fourth.Created != 0 || fourth.Deleted != 0 {
 		t.Errorf("%+v", fourth)
 	}
 	for range 2 {
@@ -134,7 +134,7 @@ func TestSyncSurvives(t *testing.T) {
 	testimport.Execute(t, database, writes[0], "DELETE FROM users WHERE username LIKE 'person00001%'")
 	last := testimport.CaughtUp(t, database, o)
 	testimport.Same(t, database, c)
-	if last.Created != 1 || last.Deleted == 0 || last.Refused != 0 {
+	if last.Created != 1 || last.Suspended == 0 || last.Refused != 0 {
 		t.Errorf("%+v", last)
 	}
 }
@@ -187,7 +187,7 @@ func TestSyncGuardsTheDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	testimport.Execute(t, database, testimport.NewUser(1), "DELETE FROM users WHERE username = 'person0000002'")
-	if last := testimport.CaughtUp(t, database, o); last.Created != 1 || last.Deleted != 1 {
+	if last := testimport.CaughtUp(t, database, o); last.Created != 1 || last.Suspended != 1 {
 		t.Errorf("%+v", last)
 	}
 	testimport.Same(t, database, c)

@@ -40,6 +40,9 @@ var (
 	DeleteOrder = deletedTables()
 )
 
+// Named are the tables of the rows that other rows refer to by name.
+var Named = []*Table{Scopes, Roles, Groups}
+
 func tablesOfKinds() (tables []*Table) {
 	for _, k := range Kinds {
 		tables = append(tables, k.Table)

@@ -3,15 +3,36 @@ package source
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/keystone-auth/keystone/importer/schema"
 )
 
-// WithoutRow returns the IDs for which a table has no row that meets a condition, such as Table.Held. The IDs are those
+// Absent returns the IDs of the cluster for which a table has no row, and those whose rows are marked as deleted or
+// have ended. Both keep their order.
+func (r *Reader) Absent(ctx context.Context, s *schema.Table, ids []string) (missing, marked []string, err error) {
+	isAbsent, err := r.withoutRow(ctx, s, ids, r.Source.Tables[s].Held())
+	if err != nil {
+		return nil, nil, err
+	}
+
+	absent := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !isAbsent[id] })
+	isMissing, err := r.withoutRow(ctx, s, absent, "")
+	for _, id := range absent {
+		if isMissing[id] {
+			missing = append(missing, id)
+		} else {
+			marked = append(marked, id)
+		}
+	}
+	return missing, marked, err
+}
+
+// withoutRow returns the IDs for which a table has no row that meets a condition, such as Table.Held. The IDs are those
 // of the cluster.
-func (r *Reader) WithoutRow(ctx context.Context, s *schema.Table, ids []string, condition string) (map[string]bool, error) {
+func (r *Reader) withoutRow(ctx context.Context, s *schema.Table, ids []string, condition string) (map[string]bool, error) {
 	missing := make(map[string]bool, len(ids))
 	for _, id := range ids {
 		missing[id] = true
@@ -36,24 +57,32 @@ func (r *Reader) WithoutRow(ctx context.Context, s *schema.Table, ids []string, 
 	})
 }
 
-// IDsByName reads the source's roles or scopes, with the names and IDs that an import gives them.
-func (r *Reader) IDsByName(ctx context.Context, t *Table) (map[string]string, error) {
-	ids := map[string]string{}
-	return ids, r.WithRetries(ctx, func(conn *pgx.Conn) error {
-		all, err := r.Collect(ctx, conn, t, "SELECT "+t.Selected()+" FROM "+t.SQL()+" WHERE true"+t.Held(), pgx.QueryResultFormats{pgx.TextFormatCode})
-		if err != nil {
-			return err
-		}
-		if err := r.nameRows(ctx, conn, t, all); err != nil {
-			return err
-		}
-
-		for _, one := range all {
-			key, _ := one.Value("id")
-			ids[one.named()] = t.ClusterID(key)
-		}
-		return nil
+// IDs returns the IDs that a table's rows have in the cluster.
+func (r *Reader) IDs(ctx context.Context, t *Table) (ids []string, err error) {
+	err = r.WithRetries(ctx, func(conn *pgx.Conn) error {
+		rows, _ := conn.Query(ctx, "SELECT "+t.Text("id")+"::text FROM "+t.SQL()) // CollectRows returns its error
+		ids, err = pgx.CollectRows(rows, pgx.RowTo[string])
+		return err
 	})
+
+	for i, key := range ids {
+		ids[i] = t.ClusterID(key)
+	}
+	return ids, err
+}
+
+// HoldersOf returns the keys of the rows to which a table of links gives any of these scopes, roles or groups.
+func HoldersOf(ctx context.Context, conn *pgx.Conn, links, named *Table, keys []string) ([]string, error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+
+	holder := links.Column(links.Spec.Fields[0].Name)
+	sql := fmt.Sprintf("SELECT DISTINCT %s::text FROM %s WHERE %[1]s IS NOT NULL AND %[3]s",
+		holder, links.SQL(), links.ownedBy(links.Spec.Fields[1].Name, named))
+
+	rows, _ := conn.Query(ctx, sql, keys) // CollectRows returns its error
+	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
 // IsEmpty tells whether a table has no rows.

@@ -36,7 +36,9 @@ func (v *verifier) group(s *api.ImportGroup, here *iam.Group) (f findings) {
 	differ("provider", s.Provider == "", s.Provider != provider.Name)
 	differ("external_id", s.ExternalID == "", s.ExternalID != here.ExternalID)
 	v.posix(&f, s.Posix, here.ID)
-	v.stamps(&f, createdUnless(record.Adopted && !v.o.Strict, s.CreatedAt), s.UpdatedAt, here.CreatedAt, here.UpdatedAt)
+
+	isOlder := record.Adopted || id != here.ID // than its row
+	v.stamps(&f, createdUnless(isOlder && !v.o.Strict, s.CreatedAt), s.UpdatedAt, here.CreatedAt, here.UpdatedAt)
 
 	v.acceptOwnChanges(&f, v.unchangedFields(&f, iam.ImportGroup, s.ID, api.ImportRequest{Groups: []api.ImportGroup{*s}}))
 	return f

@@ -46,6 +46,8 @@ type Report struct {
 	MissingUsers int64 `json:"missing_users,omitempty"`
 	// MissingClients is the same for disabled clients.
 	MissingClients int64 `json:"missing_clients,omitempty"`
+	// Paused names the scopes, roles and groups that are gone from the source, such as "role editor".
+	Paused []string `json:"paused,omitempty"`
 
 	Outcome importer.Outcome `json:"outcome"`
 	// NotCompared lists the data that Same does not cover, in addition to Outcome.StayedBehind.
@@ -130,6 +132,7 @@ type verifier struct {
 	hasWholeProfiles bool     // see source.Database.HasWholeProfiles
 
 	organizations fsm.OrganizationFinder // of now
+	records       fsm.ImportRecords
 }
 
 func (v *verifier) begin(kind string) {
@@ -186,6 +189,10 @@ func (v *verifier) compared(id string, f findings) {
 func (v *verifier) here(kind iam.ImportKind, id iam.ID) {
 	v.kind.Cluster++
 	record, brought := v.now.Imported(kind, id)
+	if !brought && v.names[id] != "" { // the source may have given it another ID
+		record = v.records.Of(kind, id)
+		brought = !record.ID.IsZero() && !record.Adopted
+	}
 	if brought && v.otherImports(record.Source) && !v.o.Strict {
 		brought = false
 		v.uncompared[kind.String()+"s of the import "+record.Source]++
@@ -201,6 +208,12 @@ func (v *verifier) here(kind iam.ImportKind, id iam.ID) {
 	c, _ := v.now.Client(id)
 	if brought && kind == iam.ImportClient && !v.o.Strict && !c.Active && (record.AwaitsDeletion || !v.exported) {
 		v.report.MissingClients++
+		return
+	}
+
+	isPaused := record.Missing || !v.now.CommandVersion().Has(iam.SixImportRules) // older rules can't pause
+	if brought && v.names[id] != "" && !v.o.Strict && isPaused {
+		v.report.Paused = append(v.report.Paused, kind.String()+" "+v.names[id])
 		return
 	}
 
@@ -249,6 +262,7 @@ func Run(ctx context.Context, src *importer.Source, snapshot *export.Snapshot, o
 			detailed:   src.Detailed,
 		}
 
+		v.records = fsm.ImportRecords{Reader: now.Reader, Source: o.Name}
 		v.sourceRoles = map[iam.ID]bool{}
 		v.namedFields = src.Tables[schema.Users].NamedFields()
 		v.hasWholeProfiles = src.HasWholeProfiles()

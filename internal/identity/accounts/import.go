@@ -33,7 +33,7 @@ func (s *Service) Import(ctx context.Context, t Target, batch *fsm.ImportBatch, 
 
 	var skipped, notes []fsm.ImportNote
 	if err := s.State.ReadLatest(ctx, func(r *store.Reader) error {
-		skipped = batch.SkipDeletedHere(r)
+		skipped = slices.Concat(batch.SkipDeletedHere(r), batch.SkipTakenOver(r))
 		notes = batch.RefuseInvalid(r)
 		batch.DeleteReplaced(r)
 		batch.ApplyBrake(r, s.Login.Now(), dryRun)

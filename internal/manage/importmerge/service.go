@@ -73,6 +73,9 @@ func (s Service) Import(
 	in.addRefusedUsers(r.RefusedUsers)
 	in.nameFields(r, s.State.CommandVersion())
 
+	if err := s.readKeys(r, &in.batch); err != nil {
+		return answer, 0, err
+	}
 	if err := s.checkKeysAreImported(in); err != nil {
 		return answer, 0, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/text/plural"
@@ -141,6 +142,10 @@ func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url st
 		}
 
 		cli.Announce(cmd, "Exported the data of the cluster to the database.")
+		if o.overwrite {
+			noteWayBack(ctx, cmd, c, url)
+		}
+
 		noteOmissions(cmd, snapshot, o)
 		noteOverwrittenLimits(cmd, report)
 		return printExport(cmd, report)
@@ -177,6 +182,15 @@ func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url st
 		},
 	}
 	return f.Run(ctx)
+}
+
+// noteWayBack prepares a second switch to this cluster, if the export has overwritten the source of an import. The
+// export itself has succeeded, so a failure is a warning.
+func noteWayBack(ctx context.Context, cmd *cobra.Command, c *client.Client, url string) {
+	if err := importer.NoteExport(ctx, url, c); err != nil {
+		cli.PrintWrapped(cmd.ErrOrStderr(), "warning: ", "if Keystone was imported from this database, it has not recorded the export: "+
+			cli.Scrub(config.Sentence(err))+" Repeat the export before you import this database into this cluster again.")
+	}
 }
 
 // takeSnapshot fetches a copy of the state. The file is unlinked as soon as it is open, so that it disappears when this

@@ -22,7 +22,6 @@ import (
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
-	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // syncPatience is how long a sync waits for a source or a cluster that has gone away, before that counts as a failure.
@@ -75,8 +74,9 @@ Without logical replication, the command polls the database. Every few seconds (
 new value in the column updated_at. Every 30 seconds (see --full-every), it compares all rows, to find deleted rows and
 changed roles.
 
-A user or client whose row is gone from a table loses access at once, and is deleted after 30 days. With --until-idle,
-a refused row makes the command fail, after it has copied the other rows.
+If a row is missing, its user or client loses access, and its role, scope or group loses what the import gave it. They
+come back with the row. A user who has been gone from a plain table for 30 days is deleted. With --until-idle, a refused
+row makes the command fail, after it has copied the other rows.
 
 When everybody has moved to Keystone, run keystone import sync --drop.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import sync
@@ -119,7 +119,7 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.s.Publication, "publication", follow.DefaultPublication, "PostgreSQL publication to use. Any publication other than the default must already exist")
 	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "maximum size of the write-ahead log that PostgreSQL keeps for the replication slot. Above this size, the command drops the slot. It then stops if you have set this flag, and otherwise starts over")
 	f.BoolVar(&r.s.UntilIdle, "until-idle", false, "stop as soon as Keystone has caught up with the database")
-	f.BoolVar(&r.s.DeleteMissing, "delete-missing", false, "delete all users and clients whose rows are missing at once, including users who have left a view or query")
+	f.BoolVar(&r.s.DeleteMissing, "delete-missing", false, "delete the users, clients, roles, scopes and groups whose rows are missing, instead of pausing them")
 	f.BoolVar(&r.drop, "drop", false, "remove the replication slot and the publication "+follow.DefaultPublication+" from the database, and exit without importing")
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "time between full checks, which look for new tables and values and, with polling, compare all rows. "+
@@ -223,7 +223,6 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 		r.s.FullEvery = compareEvery
 	}
 
-	r.s.DeleteAfter = iam.SuspensionTime
 	r.s.RenewsSlot = !cmd.Flags().Changed("max-slot-bytes")
 	r.s.Reopen = sourceReopener(cmd, url, mapping)
 	source, err := follow.Open(ctx, url, mapping, r.s)
@@ -313,7 +312,7 @@ func (r *syncRun) syncAsking(ctx context.Context, cmd *cobra.Command, source *im
 
 		answer := make(chan error, 1)
 		go func() {
-			answer <- cli.Confirm(cmd, fmt.Sprintf("Keystone will delete or suspend %d of the %d imported %s, because the source database no longer has them", mass.Gone, mass.Imported, mass.Table))
+			answer <- cli.Confirm(cmd, fmt.Sprintf("Keystone will delete or pause %d of the %d imported %s, because the source database no longer has them", mass.Gone, mass.Imported, mass.Table))
 		}()
 
 		select {

@@ -148,7 +148,10 @@ func printDifferences(cmd *cobra.Command, v *verify.Report) error {
 			clients := plural.Count(v.MissingClients, "client", "clients")
 			cli.PrintWrapped(out, "Missing in the database: ", clients+", disabled in Keystone.")
 		}
-		if v.MissingUsers+v.MissingClients > 0 {
+		if len(v.Paused) > 0 {
+			printNames(out, "Missing in the database, and paused in Keystone: ", v.Paused)
+		}
+		if v.MissingUsers+v.MissingClients > 0 || len(v.Paused) > 0 {
 			cli.PrintWrapped(out, "", "Keystone still has their data. To delete it, run keystone import sync --until-idle --delete-missing, with your --mapping if you have one.")
 		}
 

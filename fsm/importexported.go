@@ -1,0 +1,29 @@
+package fsm
+
+// takeExported follows an export into the source of this import. The source has the row now, even if it was created
+// here, so the import must notice when it goes missing. The marks describe values that the export has overwritten: with
+// them, a change back to such a value would go unnoticed. The marks of details stay, because the source can't hold those.
+func (b *importing) takeExported(key ImportedKey) {
+	rec, hasRecord := b.tx.Imported(key.Kind, key.ID)
+	if !b.exists(key) || (hasRecord && rec.Source != b.batch.Source) {
+		return
+	}
+
+	if canBePaused(key.Kind) {
+		if former := b.records.Of(key.Kind, key.ID); !former.ID.IsZero() {
+			rec = b.moveRecord(former, key.ID)
+		} else {
+			rec.Adopted = true
+		}
+	}
+
+	rec.Kind = key.Kind
+	rec.ID = key.ID
+	rec.Marks = nil
+	rec.Given = nil
+	if c, isClient := b.tx.Client(key.ID); isClient { // without this mark, the client would count as disabled by the import
+		rec.Marks = withMarksOf(nil, partsOfClient(ImportedClient{Client: c}).marks, clientActive)
+	}
+
+	b.remember(rec)
+}

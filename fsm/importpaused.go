@@ -1,0 +1,282 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// A scope, role or group whose row is gone is paused: it loses what the import gave it, and keeps the rest. Its
+// imported holders lose it through their own rows. It comes back whole with a row that has its ID or its name.
+
+func canBePaused(kind iam.ImportKind) bool {
+	return kind == iam.ImportScope || kind == iam.ImportRole || kind == iam.ImportGroup
+}
+
+// idNamed returns the ID of the scope, role or group with a name, or zero.
+func idNamed(r *store.Reader, kind iam.ImportKind, name string) iam.ID {
+	switch kind {
+	case iam.ImportScope:
+		scope, _ := r.ScopeByName(name)
+		return scope.ID
+	case iam.ImportRole:
+		role, _ := r.RoleByName(name)
+		return role.ID
+	}
+
+	group, _ := r.GroupByName(name)
+	return group.ID
+}
+
+// given returns the IDs for iam.Imported.Given.
+func (b *importing) given(kind iam.ImportKind, names []string) (ids []iam.ID) {
+	if !b.m.Version.Has(iam.SixImportRules) {
+		return nil
+	}
+
+	for _, name := range names {
+		if id := idNamed(&b.tx.Reader, kind, name); !id.IsZero() {
+			ids = append(ids, id)
+		}
+	}
+	return distinct(ids)
+}
+
+// ownScopes returns the scopes that a role has got in Keystone, which outlast a change of its row. If the record does
+// not say which scopes the import gave, the row replaces them all.
+func (b *importing) ownScopes(scopes []iam.ID, rec iam.Imported, part int) []iam.ID {
+	var noScopes columnGroups
+	noScopes.add()
+
+	isRecorded := len(rec.Given) > 0 || markAt(rec.Marks, part) == markAt(noScopes.marks, 0)
+	if !isRecorded || !b.m.Version.Has(iam.SixImportRules) {
+		return nil
+	}
+	return iam.Without(scopes, rec.Given)
+}
+
+// keepOwnMemberships keeps the roles and groups that a user has got in Keystone, if their row has changed only because
+// others were paused or have returned. Any other change of the row's roles or groups replaces them.
+func (b *importing) keepOwnMemberships(u *iam.User, old iam.User, rec *iam.Imported) {
+	isOwn := func(id iam.ID) bool {
+		t, isRecorded := old.RecordedTerms(id)
+		isInRow := slices.ContainsFunc(rec.Memberships, func(t iam.MembershipTerms) bool { return t.ID == id })
+		return isRecorded && t.Source != iam.SourceImport && !isInRow
+	}
+
+	keep := func(kind iam.ImportKind, had, has []iam.ID) []iam.ID {
+		gone := without(iam.Without(had, has), rec.DefaultRole) // see giveDefaultRole
+		lost := slices.DeleteFunc(slices.Clone(gone), isOwn)
+		gained := iam.Without(has, had)
+		isOtherChange := lacks(rec.Given, gained) ||
+			slices.ContainsFunc(lost, func(id iam.ID) bool { return !b.records.Of(kind, id).Missing })
+
+		rec.Given = iam.Without(rec.Given, gained)
+		if isOtherChange || len(lost)+len(gained) == 0 {
+			return has
+		}
+
+		rec.Given = distinct(slices.Concat(rec.Given, lost))
+		return distinct(slices.Concat(has, iam.Without(gone, lost)))
+	}
+
+	u.Roles = keep(iam.ImportRole, old.Roles, u.Roles)
+	u.Groups = keep(iam.ImportGroup, old.Groups, u.Groups)
+}
+
+func (b *importing) pause(key ImportedKey) {
+	rec, known := b.known(key.Kind, key.ID)
+	if !known || rec.Missing {
+		return
+	}
+
+	taken, err := b.changeGiven(rec, iam.Without)
+	if err != nil {
+		b.refuse(key.Kind, key.ID, "id", "the row is gone, but the group stays as it is: "+refusalText(err))
+		return
+	}
+
+	rec.Missing = true
+	rec.Given = taken
+	b.remember(rec)
+
+	b.out.Revoked = b.out.Revoked || len(taken) > 0
+	b.note("id", "the row is gone, so this "+key.Kind.String()+" is paused until the row returns")
+	b.done(key.Kind, key.ID, iam.ImportUpdated)
+}
+
+// resume is known for a scope, role or group. If that is paused, it first gets back what it has lost, so that the row
+// is merged as if it had never been gone.
+func (b *importing) resume(kind iam.ImportKind, id iam.ID, name string) (rec iam.Imported, known bool) {
+	rec, known = b.known(kind, id)
+	paused := rec
+	if !known {
+		paused = b.records.Of(kind, idNamed(&b.tx.Reader, kind, name))
+	}
+	if !paused.Missing {
+		return rec, known
+	}
+
+	rec = b.moveRecord(paused, id)
+	rec.Missing = false
+	if _, err := b.changeGiven(rec, func(has, given []iam.ID) []iam.ID { return distinct(slices.Concat(has, given)) }); err != nil {
+		rec.Marks = withMarksOf(rec.Marks, nil, groupRolesPart, groupParentsPart) // the merge tries again, and says why it can't
+	}
+
+	b.remember(rec)
+	return rec, true
+}
+
+// moveRecord gives a record another ID at the source. The caller stores it.
+func (b *importing) moveRecord(rec iam.Imported, id iam.ID) iam.Imported {
+	if rec.ID == id {
+		return rec
+	}
+
+	b.tx.DeleteImported(rec.Kind, rec.ID)
+	rec.Here = rec.Local()
+	rec.ID = id
+	if rec.Here == id {
+		rec.Here = iam.ID{}
+	}
+	return rec
+}
+
+// changeGiven takes rec.Given from a role or group, or gives it back. It returns the IDs that were taken.
+func (b *importing) changeGiven(rec iam.Imported, change func(has, given []iam.ID) []iam.ID) (taken []iam.ID, err error) {
+	changed := func(has []iam.ID, kind iam.ImportKind) []iam.ID {
+		now := change(has, slices.DeleteFunc(slices.Clone(rec.Given), func(id iam.ID) bool { return !b.exists(ImportedKey{kind, id}) }))
+		taken = append(taken, iam.Without(has, now)...)
+		return now
+	}
+
+	if old, isRole := b.tx.Role(rec.Local()); isRole && rec.Kind == iam.ImportRole && !old.Fed && !fixed(b.tx, old.Name) {
+		role := old
+		role.Scopes = changed(old.Scopes, iam.ImportScope)
+		if !slices.Equal(role.Scopes, old.Scopes) {
+			role.Version = b.m.Index
+			b.tx.PutRole(role)
+			b.auditRole(old, role)
+		}
+	}
+
+	if old, isGroup := b.tx.Group(rec.Local()); isGroup && rec.Kind == iam.ImportGroup && !old.Fed {
+		g := old
+		g.Roles = changed(old.Roles, iam.ImportRole)
+		g.Parents = changed(old.Parents, iam.ImportGroup)
+		if !slices.Equal(g.Roles, old.Roles) || !slices.Equal(g.Parents, old.Parents) {
+			g.Version = b.m.Index
+			if err := replaceGroup(b.tx, b.m, old, g); err != nil {
+				return nil, err
+			}
+			b.auditGroup(old, g)
+		}
+	}
+	return taken, nil
+}
+
+// ImportRecords finds a source's records of scopes, roles and groups by their IDs in this cluster.
+type ImportRecords struct {
+	*store.Reader
+	Source string
+	// elsewhere has the IDs at the source of the records that have another ID here. Each kind is read when it is first needed.
+	elsewhere map[iam.ImportKind]map[iam.ID]iam.ID
+}
+
+// Of returns the zero record if the source has none. If a row has taken over another's name, it returns the later record.
+func (l *ImportRecords) Of(kind iam.ImportKind, local iam.ID) iam.Imported {
+	if local.IsZero() {
+		return iam.Imported{}
+	}
+	if l.elsewhere[kind] == nil {
+		l.read(kind)
+	}
+
+	for _, id := range []iam.ID{l.elsewhere[kind][local], local} {
+		if rec, _ := l.Imported(kind, id); rec.Source == l.Source && rec.Local() == local {
+			return rec
+		}
+	}
+	return iam.Imported{}
+}
+
+func (l *ImportRecords) read(kind iam.ImportKind) {
+	const page = 1000
+
+	ids := map[iam.ID]iam.ID{}
+	for all := l.ImportedRows(kind, iam.ID{}, page); len(all) > 0; all = l.ImportedRows(kind, all[len(all)-1].ID, page) {
+		for i := range all {
+			if all[i].Source == l.Source && !all[i].Here.IsZero() {
+				ids[all[i].Here] = all[i].ID
+			}
+		}
+	}
+
+	if l.elsewhere == nil {
+		l.elsewhere = map[iam.ImportKind]map[iam.ID]iam.ID{}
+	}
+	l.elsewhere[kind] = ids
+}
+
+// SkipTakenOver spares the scopes, roles and groups that the source has created again under new IDs, when their old
+// rows are paused or deleted. It returns a note about each skipped deletion. The proposer calls it.
+func (c *ImportBatch) SkipTakenOver(r *store.Reader) (notes []ImportNote) {
+	records := ImportRecords{Reader: r, Source: c.Source}
+	isTakenOver := func(key ImportedKey) bool {
+		if !canBePaused(key.Kind) {
+			return false
+		}
+
+		_, hasRecord := r.Imported(key.Kind, key.ID)
+		successor := records.Of(key.Kind, key.ID)
+		return !successor.Here.IsZero() && (!successor.Missing || !hasRecord)
+	}
+
+	c.Paused = slices.DeleteFunc(c.Paused, isTakenOver)
+	c.Deleted = slices.DeleteFunc(c.Deleted, func(key ImportedKey) bool {
+		if !isTakenOver(key) {
+			return false
+		}
+
+		notes = append(notes, ImportNote{
+			Kind:    key.Kind,
+			ID:      key.ID,
+			Outcome: iam.ImportUnchanged,
+			Field:   "id",
+			Reason:  keptHere(key.Kind) + "The source has created it again under a new ID",
+		})
+		return true
+	})
+	return notes
+}
+
+// deleteInTheWayOfRenames deletes the paused roles and groups whose names the source has given to other known rows.
+func (c *ImportBatch) deleteInTheWayOfRenames(r *store.Reader) {
+	records := ImportRecords{Reader: r, Source: c.Source}
+	var rows []ImportedKey
+	var names []string
+	for i := range c.Roles {
+		rows = append(rows, ImportedKey{iam.ImportRole, c.Roles[i].Role.ID})
+		names = append(names, c.Roles[i].Role.Name)
+	}
+
+	for i := range c.Groups {
+		rows = append(rows, ImportedKey{iam.ImportGroup, c.Groups[i].Group.ID})
+		names = append(names, c.Groups[i].Group.Name)
+	}
+
+	for i, row := range rows {
+		rec, _ := r.Imported(row.Kind, row.ID)
+		holder := idNamed(r, row.Kind, names[i])
+		if rec.Source != c.Source || holder == rec.Local() || !rowExists(r, ImportedKey{row.Kind, rec.Local()}) {
+			continue
+		}
+
+		paused := records.Of(row.Kind, holder)
+		key := ImportedKey{row.Kind, paused.ID}
+		if paused.Missing && !slices.Contains(rows, key) && !slices.Contains(c.Deleted, key) {
+			c.Deleted = append(c.Deleted, key)
+		}
+	}
+}
