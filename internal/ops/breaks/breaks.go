@@ -42,6 +42,7 @@ var checks = []check{
 
 	// Imports
 	importedGroupsAreTheOrganizations,
+	missingUsersAreDeleted,
 
 	// Limits
 	clientRatesAreBounded,
