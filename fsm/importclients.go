@@ -62,6 +62,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 
 	switch {
 	case exists && known && p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && b.leavesClientAsIs(row, old, p, rec):
+		b.recordGiven(rec, b.given(iam.ImportScope, row.Scopes))
 		b.done(iam.ImportClient, id, iam.ImportUnchanged)
 		return false, nil
 	case b.refusesFed(iam.ImportClient, id, old.Fed):
@@ -145,7 +146,9 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	outcome := b.putClient(old, c, exists)
 	b.noteUnusableSecret(c, outcome)
 
-	b.remember(iam.Imported{Kind: iam.ImportClient, ID: id, Marks: p.marks, Details: marks, Hold: rec.Hold})
+	rec = iam.Imported{Kind: iam.ImportClient, ID: id, Marks: p.marks, Details: marks, Hold: rec.Hold}
+	rec.Given = b.given(iam.ImportScope, row.Scopes)
+	b.remember(rec)
 	b.done(iam.ImportClient, id, outcome)
 	return false, nil
 }
@@ -200,7 +203,7 @@ func (b *importing) mergedClient(row ImportedClient, old iam.Client, exists bool
 	c.CreatedAt, c.UpdatedAt = b.times(c.CreatedAt, c.UpdatedAt, old.CreatedAt, old.UpdatedAt)
 	if !exists || p.changed(rec.Marks, clientScopes) {
 		scopes, all := b.scopesNamed(row.Scopes)
-		c.Scopes = scopes
+		c.Scopes = distinct(append(scopes, b.ownScopes(old.Scopes, rec, clientScopes)...))
 		if !all {
 			p.forget(clientScopes)
 		}

@@ -1,8 +1,10 @@
 package fsm
 
+import "github.com/keystone-auth/keystone/internal/iam"
+
 // takeExported follows an export into the source of this import. The source has the row now, even if it was created
 // here, so the import must notice when it goes missing. The marks describe values that the export has overwritten: with
-// them, a change back to such a value would go unnoticed. The marks of details stay, because the source can't hold those.
+// them, a change back to such a value would go unnoticed. So the next row is merged like a first one.
 func (b *importing) takeExported(key ImportedKey) {
 	rec, hasRecord := b.tx.Imported(key.Kind, key.ID)
 	if !b.exists(key) || (hasRecord && rec.Source != b.batch.Source) {
@@ -21,7 +23,15 @@ func (b *importing) takeExported(key ImportedKey) {
 	rec.ID = key.ID
 	rec.Marks = nil
 	rec.Given = nil
-	if c, isClient := b.tx.Client(key.ID); isClient { // without this mark, the client would count as disabled by the import
+
+	switch key.Kind {
+	case iam.ImportUser:
+		rec.Details, rec.Fields, rec.FieldMarks, rec.ExternalIDMark = nil, nil, nil, nil
+		for _, field := range inEverySource {
+			rec.SetMark(field, iam.Mark{})
+		}
+	case iam.ImportClient: // without this mark, the client would count as disabled by the import
+		c, _ := b.tx.Client(key.ID)
 		rec.Marks = withMarksOf(nil, partsOfClient(ImportedClient{Client: c}).marks, clientActive)
 	}
 

@@ -43,8 +43,16 @@ func (b *importing) given(kind iam.ImportKind, names []string) (ids []iam.ID) {
 	return distinct(ids)
 }
 
-// ownScopes returns the scopes that a role has got in Keystone, which outlast a change of its row. If the record does
-// not say which scopes the import gave, the row replaces them all.
+// recordGiven completes the record of an unchanged row, which may be from an earlier release.
+func (b *importing) recordGiven(rec iam.Imported, given []iam.ID) {
+	if !slices.Equal(given, rec.Given) {
+		rec.Given = given
+		b.remember(rec)
+	}
+}
+
+// ownScopes returns the scopes that a role or client has got in Keystone, which outlast a change of its row. If the
+// record does not say which scopes the import gave, the row replaces them all.
 func (b *importing) ownScopes(scopes []iam.ID, rec iam.Imported, part int) []iam.ID {
 	var noScopes columnGroups
 	noScopes.add()
@@ -120,8 +128,9 @@ func (b *importing) resume(kind iam.ImportKind, id iam.ID, name string) (rec iam
 
 	rec = b.moveRecord(paused, id)
 	rec.Missing = false
-	if _, err := b.changeGiven(rec, func(has, given []iam.ID) []iam.ID { return distinct(slices.Concat(has, given)) }); err != nil {
-		rec.Marks = withMarksOf(rec.Marks, nil, groupRolesPart, groupParentsPart) // the merge tries again, and says why it can't
+	giveBack := func(has, given []iam.ID) []iam.ID { return distinct(slices.Concat(has, given)) }
+	if _, err := b.changeGiven(rec, giveBack); err != nil { // the merge tries again, and says why it can't
+		rec.Marks = withMarksOf(rec.Marks, nil, groupRolesPart, groupParentsPart)
 	}
 
 	b.remember(rec)
@@ -144,14 +153,16 @@ func (b *importing) moveRecord(rec iam.Imported, id iam.ID) iam.Imported {
 }
 
 // changeGiven takes rec.Given from a role or group, or gives it back. It returns the IDs that were taken.
-func (b *importing) changeGiven(rec iam.Imported, change func(has, given []iam.ID) []iam.ID) (taken []iam.ID, err error) {
+func (b *importing) changeGiven(rec iam.Imported, change func(has, given []iam.ID) []iam.ID) ([]iam.ID, error) {
+	var taken []iam.ID
 	changed := func(has []iam.ID, kind iam.ImportKind) []iam.ID {
-		now := change(has, slices.DeleteFunc(slices.Clone(rec.Given), func(id iam.ID) bool { return !b.exists(ImportedKey{kind, id}) }))
+		isAbsent := func(id iam.ID) bool { return !b.exists(ImportedKey{kind, id}) }
+		now := change(has, slices.DeleteFunc(slices.Clone(rec.Given), isAbsent))
 		taken = append(taken, iam.Without(has, now)...)
 		return now
 	}
 
-	if old, isRole := b.tx.Role(rec.Local()); isRole && rec.Kind == iam.ImportRole && !old.Fed && !fixed(b.tx, old.Name) {
+	if old, exists := b.tx.Role(rec.Local()); exists && !old.Fed && !fixed(b.tx, old.Name) {
 		role := old
 		role.Scopes = changed(old.Scopes, iam.ImportScope)
 		if !slices.Equal(role.Scopes, old.Scopes) {
@@ -161,7 +172,7 @@ func (b *importing) changeGiven(rec iam.Imported, change func(has, given []iam.I
 		}
 	}
 
-	if old, isGroup := b.tx.Group(rec.Local()); isGroup && rec.Kind == iam.ImportGroup && !old.Fed {
+	if old, exists := b.tx.Group(rec.Local()); exists && !old.Fed {
 		g := old
 		g.Roles = changed(old.Roles, iam.ImportRole)
 		g.Parents = changed(old.Parents, iam.ImportGroup)
@@ -180,11 +191,11 @@ func (b *importing) changeGiven(rec iam.Imported, change func(has, given []iam.I
 type ImportRecords struct {
 	*store.Reader
 	Source string
-	// elsewhere has the IDs at the source of the records that have another ID here. Each kind is read when it is first needed.
+	// elsewhere has the IDs at the source of the records that have another ID here, once their kind is read.
 	elsewhere map[iam.ImportKind]map[iam.ID]iam.ID
 }
 
-// Of returns the zero record if the source has none. If a row has taken over another's name, it returns the later record.
+// Of returns the zero record if the source has none. If a row has taken over from another, the later one counts.
 func (l *ImportRecords) Of(kind iam.ImportKind, local iam.ID) iam.Imported {
 	if local.IsZero() {
 		return iam.Imported{}
@@ -205,7 +216,8 @@ func (l *ImportRecords) read(kind iam.ImportKind) {
 	const page = 1000
 
 	ids := map[iam.ID]iam.ID{}
-	for all := l.ImportedRows(kind, iam.ID{}, page); len(all) > 0; all = l.ImportedRows(kind, all[len(all)-1].ID, page) {
+	all := l.ImportedRows(kind, iam.ID{}, page)
+	for ; len(all) > 0; all = l.ImportedRows(kind, all[len(all)-1].ID, page) {
 		for i := range all {
 			if all[i].Source == l.Source && !all[i].Here.IsZero() {
 				ids[all[i].Here] = all[i].ID

@@ -135,11 +135,7 @@ func (b *importing) role(row ImportedRole) {
 	marks := roleDetails.marks(&r)
 	switch {
 	case known && exists && here.ID == rec.Local() && p.same(rec.Marks) && bytes.Equal(marks, rec.Details):
-		if given := b.scopesGivenBy(row, here, rec); !slices.Equal(given, rec.Given) { // the record is from an earlier release
-			rec.Given = given
-			b.remember(rec)
-		}
-
+		b.recordGiven(rec, b.scopesGivenBy(row, here, rec))
 		b.done(iam.ImportRole, r.ID, iam.ImportUnchanged)
 		return
 	case b.refusesFed(iam.ImportRole, r.ID, here.Fed):

@@ -25,12 +25,14 @@ func NoteExport(ctx context.Context, url string, node *client.Client) error {
 	}
 
 	for _, state := range all.Imports {
-		isSource := state.Source == s.Name() || state.ConfirmedCopy == s.Location() || s.Draft.HasWorkedFor(state.Restrictions)
+		isSource := state.Source == s.Name() || state.ConfirmedCopy == s.Location() ||
+			s.Draft.HasWorkedFor(state.Restrictions)
 		if !isSource {
 			continue
 		}
 
-		o := Options{Nodes: []*client.Client{node}, Name: state.Source, OnConflict: api.ConflictSkip, Say: func(string) {}}
+		o := Options{Nodes: []*client.Client{node}, Name: state.Source, OnConflict: api.ConflictSkip}
+		o.Say = func(string) {}
 		send := &Sender{Options: o, State: state, Waits: FirstResponseWait}
 		if err := send.noteExport(ctx, s); err != nil {
 			return err

@@ -123,7 +123,8 @@ func (p *request) deleteAll(ctx context.Context, gone map[*schema.Table][]string
 // holdDeletions takes the deletions of scopes, roles and groups out of a request, for deleteHeld.
 func (y *syncer) holdDeletions(r *api.ImportRequest) {
 	r.Deleted = slices.DeleteFunc(r.Deleted, func(d api.ImportDeleted) bool {
-		waits := y.held != nil && slices.ContainsFunc(schema.Named, func(s *schema.Table) bool { return s.Kind == d.Kind })
+		isOfKind := func(s *schema.Table) bool { return s.Kind == d.Kind }
+		waits := y.held != nil && slices.ContainsFunc(schema.Named, isOfKind)
 		if waits {
 			y.held[d.Kind] = append(y.held[d.Kind], d.ID)
 		}

@@ -16,8 +16,8 @@ import (
 )
 
 // Any run of a sync may fall between the two steps of a reload, and a deleted row would return without what it has got
-// in Keystone. So what is merely missing is paused. Only a clear signal deletes: a row that is marked as deleted, a name
-// that another row needs, Options.DeleteMissing, or a user who has been gone from a plain table for Options.DeleteAfter.
+// in Keystone. So what is merely missing is paused. Only a clear signal deletes: a row that is marked as deleted, a
+// name that another row needs, Options.DeleteMissing, or a user who has long been gone from a plain table.
 
 // loss lists the rows that one table has lost, and the reasons to suspect a mistake.
 type loss struct {
@@ -115,8 +115,8 @@ func (y *syncer) lossOf(ctx context.Context, s *schema.Table) (l loss, err error
 	tooMany := y.admitDeletions(s, l.news, imported)
 
 	// The holders of a paused role lose it through their own rows, so no limit could protect them.
-	onlyPauses := slices.Contains(schema.Named, s) && len(l.deleted) <= cmp.Or(y.o.MaxDeleted, iam.MostVanished(imported))
-	if !onlyPauses {
+	deletesFew := len(l.deleted) <= cmp.Or(y.o.MaxDeleted, iam.MostVanished(imported))
+	if !deletesFew || !slices.Contains(schema.Named, s) {
 		l.tooMany = tooMany
 	}
 	if l.tooMany != nil && s == schema.APIKeys { // holdBack lets their revocations pass
@@ -131,7 +131,8 @@ func (y *syncer) lossOf(ctx context.Context, s *schema.Table) (l loss, err error
 	isEmpty, err := y.read.IsEmpty(ctx, t)
 	if isEmpty {
 		l.tooMany = tooMany
-		l.empty = fmt.Errorf("the table %s is empty. Restore its rows, or allow their loss with --most-deleted %d", t.Relation.Name, l.news)
+		l.empty = fmt.Errorf("the table %s is empty. Restore its rows, or allow their loss with --most-deleted %d",
+			t.Relation.Name, l.news)
 		if s != schema.Users && tooMany == nil { // it was truncated, which fails every run with UntilIdle
 			y.truncation = cmp.Or(y.truncation, l.empty)
 		}
@@ -146,7 +147,7 @@ func (y *syncer) sortOthers(s *schema.Table, a importer.Absent) loss {
 	for _, id := range a.Missing {
 		if y.o.DeleteMissing {
 			l.deleted = append(l.deleted, id)
-		} else if !wasPaused[id] || (s == schema.Clients && y.deletionsWait) { // a mass deletion lasts until it is allowed
+		} else if !wasPaused[id] || (s == schema.Clients && y.deletionsWait) { // until the loss is allowed
 			l.news++
 		}
 	}
@@ -186,7 +187,8 @@ func (y *syncer) sortUsers(ctx context.Context, a importer.Absent) (l loss, err 
 
 	isPlain := y.readsPlainTable()
 	if !isPlain {
-		y.warnOnce("missing users", "Keystone keeps the data of some users whose rows are missing in the source. To delete these users, add --delete-missing.")
+		y.warnOnce("missing users", "Keystone keeps the data of some users whose rows are missing in the source. "+
+			"To delete these users, add --delete-missing.")
 	}
 
 	wasPaused := a.WasPaused()
@@ -224,10 +226,11 @@ func (y *syncer) pause(ctx context.Context, s *schema.Table, all []string) error
 		var r api.ImportRequest
 		switch s {
 		case schema.Users:
-			r = api.ImportRequest{BlockedUsers: ids, RowsMissing: true, SuspendDisabled: true, MostSuspended: math.MaxInt32}
+			r = api.ImportRequest{BlockedUsers: ids, RowsMissing: true, SuspendDisabled: true}
+			r.MostSuspended = math.MaxInt32
 			r.DeletesLater = y.readsPlainTable() && len(y.doubts) == 0
 		case schema.Clients:
-			r = api.ImportRequest{BlockedClients: ids, RowsMissing: true, DeletesLater: true} // which keeps their API keys
+			r = api.ImportRequest{BlockedClients: ids, RowsMissing: true, DeletesLater: true} // keeps their keys
 		default:
 			r.Paused = importer.Keys(s, ids)
 		}

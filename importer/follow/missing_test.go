@@ -66,6 +66,9 @@ func TestMissingRoleScopeAndGroupComeBackWhole(t *testing.T) {
 			SecondFactor: api.To(true),
 			Protected:    api.To(true),
 		}))(t)
+		var more api.PatchClientRequest
+		more.Scopes = api.To([]string{"read:news", "read:own"})
+		checked(operator.PatchClient(ctx, "billing", more))(t)
 		checked(operator.SetRoles(ctx, "user1", []string{"editor", "own"}))(t)
 		checked(operator.SetRoles(ctx, "user2", []string{"editor"}))(t)
 		checked(operator.ChangeMembers(ctx, "staff", api.MembersRequest{Add: []string{"user2"}}))(t)
@@ -99,6 +102,7 @@ func TestMissingRoleScopeAndGroupComeBackWhole(t *testing.T) {
 			kept := []bool{
 				editor.SecondFactor, editor.Protected, slices.Contains(editor.Scopes, "read:own"), slices.Contains(own.Scopes, "read:news"),
 				slices.Contains(imported.Roles, "own"), slices.Contains(local.Roles, "editor"), slices.Contains(local.Groups, "staff"),
+				slices.Contains(checked(operator.ClientByID(ctx, "billing"))(t).Scopes, "read:own"),
 			}
 			if slices.Contains(kept, false) {
 				t.Errorf("%s: something from Keystone is lost: %v", step.change, kept)

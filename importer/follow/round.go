@@ -365,7 +365,8 @@ func (y *syncer) sortGroups(ctx context.Context, conn *pgx.Conn, changed map[*sc
 	}
 
 	t := y.source.Tables[schema.Groups]
-	sql := "SELECT " + t.Column("id") + "::text AS key FROM " + t.SQL() + " WHERE " + t.Among("id") + " ORDER BY " + t.Order()
+	sql := "SELECT " + t.Column("id") + "::text AS key FROM " + t.SQL() + " WHERE " + t.Among("id") +
+		" ORDER BY " + t.Order()
 	rows, _ := conn.Query(ctx, sql, changed[schema.Groups]) // CollectRows returns its error
 	changed[schema.Groups], err = pgx.CollectRows(rows, pgx.RowTo[string])
 	return err

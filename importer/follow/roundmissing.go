@@ -53,7 +53,9 @@ var linkTables = []struct{ links, holders, named *schema.Table }{
 
 // addHolders adds the holders of the scopes, roles and groups that have gone or come to the changed rows of a round.
 // The log does not show them if their links have stayed.
-func (y *syncer) addHolders(ctx context.Context, conn *pgx.Conn, changed, gone map[*schema.Table][]string) (added int, err error) {
+func (y *syncer) addHolders(
+	ctx context.Context, conn *pgx.Conn, changed, gone map[*schema.Table][]string,
+) (added int, err error) {
 	for _, l := range linkTables {
 		links := y.source.Tables[l.links]
 		if links == nil || len(changed[l.named])+len(gone[l.named]) == 0 {
@@ -71,7 +73,8 @@ func (y *syncer) addHolders(ctx context.Context, conn *pgx.Conn, changed, gone m
 		}
 
 		named := y.source.Tables[l.named]
-		come := slices.DeleteFunc(slices.Clone(changed[l.named]), func(key string) bool { return isLive[named.ClusterID(key)] })
+		wasThere := func(key string) bool { return isLive[named.ClusterID(key)] }
+		come := slices.DeleteFunc(slices.Clone(changed[l.named]), wasThere)
 		keys, err := source.HoldersOf(ctx, conn, links, named, slices.Concat(come, gone[l.named]))
 		if err != nil {
 			return 0, err

@@ -140,8 +140,9 @@ type Imported struct {
 	Suspended bool `cbor:"1270,keyasint,omitempty"`
 	// SuspendedWithRow says that the suspended user's row was last seen unreadable.
 	SuspendedWithRow bool `cbor:"1552,keyasint,omitempty"`
-	// Given are the scopes that a role's or client's row names, or the roles and parents of a group's row. While the row is
-	// missing, they are those that were taken away. For a user, they are the paused roles and groups that they have lost.
+	// Given are the scopes that a role's or client's row names, or the roles and parents of a group's row. While a
+	// role or group is paused, they are those that it has lost. For a user, they are the lost roles and groups
+	// that are paused.
 	Given []ID `cbor:"1553,keyasint,omitempty"`
 	// Missing says that the import has kept the user, scope, role or group although its row is gone.
 	Missing bool `cbor:"1549,keyasint,omitempty"`

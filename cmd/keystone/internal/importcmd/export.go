@@ -188,8 +188,8 @@ func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url st
 // export itself has succeeded, so a failure is a warning.
 func noteWayBack(ctx context.Context, cmd *cobra.Command, c *client.Client, url string) {
 	if err := importer.NoteExport(ctx, url, c); err != nil {
-		cli.PrintWrapped(cmd.ErrOrStderr(), "warning: ", "if Keystone was imported from this database, it has not recorded the export: "+
-			cli.Scrub(config.Sentence(err))+" Repeat the export before you import this database into this cluster again.")
+		cli.PrintWrapped(cmd.ErrOrStderr(), "warning: ", "Keystone could not record the export ("+
+			cli.Scrub(err.Error())+"). If this cluster was imported from that database, repeat the export before you import it again.")
 	}
 }
 
