@@ -103,9 +103,6 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 		err = send.findMissing(ctx, read)
 	}
 	if err == nil {
-		err = send.findMissingClients(ctx, read)
-	}
-	if err == nil {
 		err = send.pauseMissing(ctx, read)
 	}
 	if err != nil {
@@ -132,13 +129,10 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 			if err := send.suspendMissing(groupCtx); err != nil {
 				return err
 			}
-			if err := send.disableMissingClients(groupCtx); err != nil {
+			if err := send.deleteRows(groupCtx, schema.APIKeys); err != nil {
 				return err
 			}
-			if err := send.revokeMissingKeys(groupCtx); err != nil {
-				return err
-			}
-			return send.deleteRows(groupCtx, schema.Groups, send.deletedGroups)
+			return send.deleteRows(groupCtx, schema.Groups)
 		})
 	})
 
@@ -175,11 +169,10 @@ type Sender struct {
 	// ExpectedSuspensions counts the suspensions of the whole run. It is 0 until announceSuspensions has counted them.
 	ExpectedSuspensions int
 	// missing are the users to suspend at the end; see findMissing.
-	missing        []string
-	missingClients missingClients
-	deletedGroups  []string // their rows are marked as deleted
-	predecessors   predecessors
-	Namesakes      Namesakes
+	missing      []string
+	deleted      map[*schema.Table][]string // see deleteRows
+	predecessors predecessors
+	Namesakes    Namesakes
 
 	hasAnswered bool // a request to the cluster has succeeded
 

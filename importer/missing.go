@@ -3,6 +3,7 @@ package importer
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer/schema"
 	"github.com/keystone-auth/keystone/importer/source"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // What is merely missing is paused, and only a clear signal deletes. This file finds the rows that a table has lost,
@@ -68,23 +70,24 @@ func (a *Absent) WasPaused() map[string]bool {
 	return was
 }
 
-// ToPause returns the absent scopes, roles or groups that are not paused yet.
+// ToPause returns the absent rows that are not paused yet.
 func (a *Absent) ToPause() []string {
 	was := a.WasPaused()
 	return slices.DeleteFunc(slices.Concat(a.Missing, a.Marked), func(id string) bool { return was[id] })
 }
 
-// Keys names rows of a table as a request does.
-func Keys(of *schema.Table, ids []string) (keys []api.ImportDeleted) {
+// keys names rows of a table as a request does.
+func keys(of *schema.Table, ids []string) (all []api.ImportDeleted) {
 	for _, id := range ids {
-		keys = append(keys, api.ImportDeleted{Kind: of.Kind, ID: id})
+		all = append(all, api.ImportDeleted{Kind: of.Kind, ID: id})
 	}
-	return keys
+	return all
 }
 
-// pauseMissing begins an import. Only a paused role or group gives its name up, or continues under a new ID.
+// pauseMissing begins an import. Only a paused client, role or group gives its name up, or continues under a new ID.
 func (s *Sender) pauseMissing(ctx context.Context, read *source.Reader) error {
-	for _, of := range schema.Named {
+	s.deleted = map[*schema.Table][]string{}
+	for _, of := range slices.Concat(schema.Named, []*schema.Table{schema.Clients, schema.APIKeys}) {
 		if s.Options.KeepMissing || s.Source.Tables[of] == nil {
 			continue
 		}
@@ -94,24 +97,56 @@ func (s *Sender) pauseMissing(ctx context.Context, read *source.Reader) error {
 			return err
 		}
 		if of == schema.Groups { // the rows of other kinds that are marked as deleted come with their tables
-			s.deletedGroups = absent.Marked
+			s.deleted[of] = absent.Marked
 		}
 
-		cursor := cmp.Or(s.State.Cursor, source.Position{Table: schema.Scopes.Name}.String())
-		for ids := range slices.Chunk(absent.ToPause(), s.Options.Batch) {
-			if err := s.sendAndRecord(ctx, of, api.ImportRequest{Cursor: cursor, Paused: Keys(of, ids)}); err != nil {
-				return err
-			}
+		isAccount := !slices.Contains(schema.Named, of)
+		if isAccount {
+			absent.Marked = nil
+		}
+
+		ids := absent.ToPause()
+		switch {
+		case isAccount && len(ids) > cmp.Or(s.Options.MostSuspended, iam.MostVanished(len(absent.IDs))):
+			s.Options.Say(fmt.Sprintf("%d of the %d rows imported from %s are gone. That looks like a mistake, so they still work. "+
+				"To end their access, add --most-suspended %[1]d.", len(ids), len(absent.IDs), of.Name))
+			s.Report.add(&source.Batch{Kind: of.Kind}, api.ImportResponse{RefusalEffects: api.RefusalEffects{AtBrake: len(ids)}})
+		case of == schema.APIKeys:
+			s.deleted[of] = ids
+		default:
+			err = s.pause(ctx, of, ids)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// deleteRows is for the end of an import, when no other row names these rows any more.
-func (s *Sender) deleteRows(ctx context.Context, of *schema.Table, all []string) error {
+func (s *Sender) pause(ctx context.Context, of *schema.Table, all []string) error {
 	for ids := range slices.Chunk(all, s.Options.Batch) {
+		r := PauseRequest(of, ids)
+		r.Cursor = cmp.Or(s.State.Cursor, source.Position{Table: schema.Scopes.Name}.String())
+		if err := s.sendAndRecord(ctx, of, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// PauseRequest pauses clients, scopes, roles or groups.
+func PauseRequest(of *schema.Table, ids []string) api.ImportRequest {
+	if of == schema.Clients { // with DeletesLater, their API keys return with their rows
+		return api.ImportRequest{BlockedClients: ids, RowsMissing: true, DeletesLater: true}
+	}
+	return api.ImportRequest{Paused: keys(of, ids)}
+}
+
+// deleteRows is for the end of an import, when no other row names these rows any more.
+func (s *Sender) deleteRows(ctx context.Context, of *schema.Table) error {
+	for ids := range slices.Chunk(s.deleted[of], s.Options.Batch) {
 		cursor := source.Position{Table: of.Name, ID: ids[0]}.String()
-		if err := s.sendAndRecord(ctx, of, api.ImportRequest{Cursor: cursor, Deleted: Keys(of, ids)}); err != nil {
+		if err := s.sendAndRecord(ctx, of, api.ImportRequest{Cursor: cursor, Deleted: keys(of, ids)}); err != nil {
 			return err
 		}
 	}

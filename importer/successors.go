@@ -61,9 +61,6 @@ func (s *Sender) findPredecessors(ctx context.Context, read *source.Reader, impo
 
 // makeRoomFor frees the names that the rows of a batch need.
 func (s *Sender) makeRoomFor(ctx context.Context, b *source.Batch) error {
-	if len(b.Request.Clients) > 0 { // the cluster deletes a missing client whose client ID is needed
-		return s.disableMissingClients(ctx)
-	}
 	if len(b.Request.Users) == 0 {
 		return nil
 	}

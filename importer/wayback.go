@@ -53,7 +53,7 @@ func (s *Sender) noteExport(ctx context.Context, exported *Source) error {
 		}
 
 		for ids := range slices.Chunk(all, schema.PageSize) {
-			if _, err := s.Send(ctx, api.ImportRequest{Cursor: source.Ended, Exported: Keys(of, ids)}); err != nil {
+			if _, err := s.Send(ctx, api.ImportRequest{Cursor: source.Ended, Exported: keys(of, ids)}); err != nil {
 				return err
 			}
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer/internal/naming"
 	"github.com/keystone-auth/keystone/importer/schema"
-	"github.com/keystone-auth/keystone/importer/source"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -30,11 +29,6 @@ func (e *MassDeletionError) Error() string {
 // allowsLoss tells whether the operator has allowed that so many rows of a table are gone.
 func (y *syncer) allowsLoss(s *schema.Table, gone int) bool {
 	return max(y.o.MaxDeleted, y.o.Confirmed[s.Name]) >= gone
-}
-
-// wasEmptied tells whether the table may have been empty at the last comparison, or since.
-func (y *syncer) wasEmptied(s *schema.Table) bool {
-	return s != schema.Tokens && (y.hadEmptyTable || slices.ContainsFunc(y.truncated, func(t *source.Table) bool { return t.Spec == s }))
 }
 
 // reviewTruncated returns a doubt while a truncated table such as user_roles is empty. For the other tables, see lossOf.
@@ -69,39 +63,19 @@ func (y *syncer) admitDeletions(s *schema.Table, gone, imported int) error {
 	return nil
 }
 
-// admitDeletedKeys is admitDeletions for keys of the source, some of which the cluster may never have had. It counts
-// the cluster's rows only if the deletions would be refused by the previous count.
-func (y *syncer) admitDeletedKeys(ctx context.Context, s *schema.Table, keys []string) error {
-	if y.refusedDeletion != nil { // holdBack deletes nothing
-		return nil
-	}
-	if y.admitDeletions(s, len(keys), y.imported[s]) == nil {
-		return nil
-	}
-
-	deleted := make(map[string]bool, len(keys))
-	for _, key := range keys {
-		deleted[y.source.Tables[s].ClusterID(key)] = true
-	}
-
-	ids, err := y.send.ImportedIDs(ctx, y.o.Name, s, math.MaxInt)
-	if err != nil {
-		return &clusterError{err}
-	}
-
-	gone := 0
-	for _, id := range ids {
-		if deleted[id] {
-			gone++
-		}
-	}
-	return y.admitDeletions(s, gone, len(ids))
-}
-
-// admitKeys refuses to delete the rows with these keys at the source if there are too many of any table.
+// admitKeys refuses the changes of a round or a poll if too many rows of a table may be gone. A comparison then decides.
+// It counts the cluster's rows only if the previous count is too low.
 func (y *syncer) admitKeys(ctx context.Context, gone map[*schema.Table][]string) error {
 	for _, s := range schema.DeleteOrder {
-		if err := y.admitDeletedKeys(ctx, s, gone[s]); err != nil {
+		if y.refusedDeletion != nil || y.admitDeletions(s, len(gone[s]), y.imported[s]) == nil { // or holdBack deletes nothing
+			continue
+		}
+
+		ids, err := y.send.ImportedIDs(ctx, y.o.Name, s, math.MaxInt)
+		if err != nil {
+			return &clusterError{err}
+		}
+		if err := y.admitDeletions(s, len(gone[s]), len(ids)); err != nil {
 			return err
 		}
 	}

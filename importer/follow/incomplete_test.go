@@ -89,16 +89,12 @@ func TestTruncatedSmallTableDeletesNothing(t *testing.T) {
 	testimport.CaughtUp(t, database, o)
 	testimport.Execute(t, database, "TRUNCATE roles")
 	testimport.WantError(t, follow.Sync(t.Context(), testimport.Open(t, database), o), "truncated")
-	testimport.WantError(t, follow.Sync(t.Context(), testimport.Open(t, database), o), "--most-deleted 1")
-	awaitDoubts(t, n, o.Name, "empty_table")
 
-	if _, err := n.Operator().Role(t.Context(), "editor"); err != nil {
-		t.Error(err)
+	if got := testimport.CaughtUp(t, database, o); got.Deleted != 0 || got.InDoubt {
+		t.Errorf("the next run: %+v", got)
 	}
-
-	o.MaxDeleted = 1
-	if got := testimport.CaughtUp(t, database, o); got.Deleted != 0 || got.Updated != 1 || got.InDoubt {
-		t.Errorf("once the loss is allowed: %+v", got)
+	if v := testimport.Differences(t, database, n); len(v.Paused) != 1 {
+		t.Errorf("these are paused: %v", v.Paused)
 	}
 }
 

@@ -57,10 +57,8 @@ func (y *syncer) gone(ctx context.Context) error {
 
 	if empty == nil && y.doubts[iam.SyncDoubtsUnreadable] == nil {
 		y.truncated = nil
-		y.hadEmptyTable = false
 	}
 
-	y.hadEmptyTable = y.hadEmptyTable || empty != nil
 	y.refusedDeletion = refused
 	y.deletionsWait = refused != nil
 	y.setDoubt(iam.SyncDoubtsEmptyTable, empty)
@@ -123,7 +121,7 @@ func (y *syncer) lossOf(ctx context.Context, s *schema.Table) (l loss, err error
 		l.deleted = nil
 	}
 
-	if tooMany == nil && (isAllowed || (s != schema.Users && !y.wasEmptied(s))) {
+	if tooMany == nil && (isAllowed || s != schema.Users) {
 		return l, nil
 	}
 
@@ -133,9 +131,6 @@ func (y *syncer) lossOf(ctx context.Context, s *schema.Table) (l loss, err error
 		l.tooMany = tooMany
 		l.empty = fmt.Errorf("the table %s is empty. Restore its rows, or allow their loss with --most-deleted %d",
 			t.Relation.Name, l.news)
-		if s != schema.Users && tooMany == nil { // it was truncated, which fails every run with UntilIdle
-			y.truncation = cmp.Or(y.truncation, l.empty)
-		}
 	}
 	return l, err
 }
@@ -223,16 +218,11 @@ func (y *syncer) isOverdue(known api.ImportedRows, user string) bool {
 // pause takes IDs of the cluster. It can be undone, so the cluster's brake does not judge it.
 func (y *syncer) pause(ctx context.Context, s *schema.Table, all []string) error {
 	for ids := range slices.Chunk(all, y.o.Batch) {
-		var r api.ImportRequest
-		switch s {
-		case schema.Users:
+		r := importer.PauseRequest(s, ids)
+		if s == schema.Users {
 			r = api.ImportRequest{BlockedUsers: ids, RowsMissing: true, SuspendDisabled: true}
 			r.MostSuspended = math.MaxInt32
 			r.DeletesLater = y.readsPlainTable() && len(y.doubts) == 0
-		case schema.Clients:
-			r = api.ImportRequest{BlockedClients: ids, RowsMissing: true, DeletesLater: true} // keeps their keys
-		default:
-			r.Paused = importer.Keys(s, ids)
 		}
 
 		if _, err := y.ship(ctx, &source.Batch{Request: r}, api.ConflictSkip, false); err != nil {

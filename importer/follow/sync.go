@@ -107,7 +107,6 @@ type syncer struct {
 	deletionsWait   bool             // users are suspended because too many rows were gone, in this run or the last
 	refusedDeletion error            // the *MassDeletionError of the last comparison
 	truncated       []*source.Table  // truncated tables that may still be empty
-	hadEmptyTable   bool             // at the last comparison, which may be that of an earlier run
 	truncation      error            // describes the last truncation
 	warned          map[string]bool
 	reported        api.ImportSync
@@ -208,7 +207,6 @@ func (y *syncer) resume(ctx context.Context) (err error) {
 	}
 
 	last := cmp.Or(y.send.State.Sync, &api.ImportSync{})
-	y.hadEmptyTable = slices.Contains(last.Doubts, iam.SyncDoubtsEmptyTable)
 	y.deletionsWait = slices.Contains(last.Doubts, iam.SyncDoubtsDeletion) || len(y.o.Confirmed) > 0
 	return nil
 }
