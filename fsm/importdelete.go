@@ -38,7 +38,7 @@ func (b *importing) delete(key ImportedKey) {
 	switch {
 	case rec.Adopted:
 		b.note("id", keptHere(key.Kind)+"It already existed here before the import")
-	case b.exists(local) && b.hasSuccessor(local):
+	case b.exists(local) && b.hasSuccessor(rec):
 		reason = keptHere(key.Kind) + "The source has created it again under a new ID"
 	case b.exists(local):
 		outcome, reason = iam.ImportDeleted, b.remove(local)

@@ -190,7 +190,7 @@ func (b *importing) changeGiven(rec iam.Imported, change func(has, given []iam.I
 // ImportRecords finds a source's records of scopes, roles and groups by their IDs in this cluster.
 type ImportRecords struct {
 	*store.Reader
-	Source string
+	Source string // "" for all sources
 	// elsewhere has the IDs at the source of the records that have another ID here, once their kind is read.
 	elsewhere map[iam.ImportKind]map[iam.ID]iam.ID
 }
@@ -205,12 +205,14 @@ func (l *ImportRecords) Of(kind iam.ImportKind, local iam.ID) iam.Imported {
 	}
 
 	for _, id := range []iam.ID{l.elsewhere[kind][local], local} {
-		if rec, _ := l.Imported(kind, id); rec.Source == l.Source && rec.Local() == local {
+		if rec, _ := l.Imported(kind, id); l.has(rec) && rec.Local() == local {
 			return rec
 		}
 	}
 	return iam.Imported{}
 }
+
+func (l *ImportRecords) has(rec iam.Imported) bool { return l.Source == "" || rec.Source == l.Source }
 
 func (l *ImportRecords) read(kind iam.ImportKind) {
 	const page = 1000
@@ -219,7 +221,7 @@ func (l *ImportRecords) read(kind iam.ImportKind) {
 	all := l.ImportedRows(kind, iam.ID{}, page)
 	for ; len(all) > 0; all = l.ImportedRows(kind, all[len(all)-1].ID, page) {
 		for i := range all {
-			if all[i].Source == l.Source && !all[i].Here.IsZero() {
+			if l.has(all[i]) && !all[i].Here.IsZero() {
 				ids[all[i].Here] = all[i].ID
 			}
 		}

@@ -15,13 +15,16 @@ func (b *importing) renamesAsSuccessor(rec iam.Imported, p *columnGroups) bool {
 }
 
 // hasSuccessor tells whether another row of the source has taken over a role or scope.
-func (b *importing) hasSuccessor(key ImportedKey) bool {
-	if key.Kind != iam.ImportRole && key.Kind != iam.ImportScope {
+func (b *importing) hasSuccessor(rec iam.Imported) bool {
+	if rec.Kind != iam.ImportRole && rec.Kind != iam.ImportScope {
 		return false
 	}
-	takesOver := func(rec iam.Imported) bool { return rec.Here == key.ID && rec.Source == b.batch.Source }
+
+	takesOver := func(other iam.Imported) bool {
+		return other.ID != rec.ID && other.Here == rec.Local() && other.Source == rec.Source
+	}
 	return !b.m.Version.Predates(iam.SuccessorsKeepRoles) &&
-		slices.ContainsFunc(b.tx.ImportedRows(key.Kind, iam.ID{}, maxSearchedRoles), takesOver)
+		slices.ContainsFunc(b.tx.ImportedRows(rec.Kind, iam.ID{}, maxSearchedRoles), takesOver)
 }
 
 // resetRolesOfMissingUser makes the roles in the user's next row count as changed. The row may return together with a role that was

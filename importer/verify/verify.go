@@ -262,7 +262,7 @@ func Run(ctx context.Context, src *importer.Source, snapshot *export.Snapshot, o
 			detailed:   src.Detailed,
 		}
 
-		v.records = fsm.ImportRecords{Reader: now.Reader, Source: o.Name}
+		v.records.Reader = now.Reader
 		v.sourceRoles = map[iam.ID]bool{}
 		v.namedFields = src.Tables[schema.Users].NamedFields()
 		v.hasWholeProfiles = src.HasWholeProfiles()
