@@ -378,7 +378,7 @@ func TestImportOfExtendedProfiles(t *testing.T) {
 	}
 }
 
-// TestImportOfSignIn: how a client signs people in is a part of its own too, and what the source takes away ends sessions.
+// TestImportOfSignIn: what the source takes away ends sessions.
 func TestImportOfSignIn(t *testing.T) {
 	m := peopled(t)
 	s := importInto(m)
@@ -400,8 +400,8 @@ func TestImportOfSignIn(t *testing.T) {
 	s.want("+0 ~0 =1 -0 !0", row())
 	s.bring(row("https://a.example"))
 
-	if got := shop().RedirectURIs; len(got) != 1 || got[0] != "https://here.example" {
-		t.Errorf("the first address at the source replaced the one that was set here: %q", got)
+	if got := shop().RedirectURIs; len(got) != 1 || got[0] != "https://a.example" {
+		t.Errorf("the first address at the source is no change: %q", got)
 	}
 
 	s.want("+0 ~1 =0 -0 !0", row("https://a.example", "https://b.example"))

@@ -229,15 +229,12 @@ func (b *importing) followClientLockDown(old iam.Client, c *iam.Client) {
 
 // hasImportedDigest tells whether a client's secret is the one that the last import brought from another Keystone cluster, or has
 // been voided after a lock-down.
-func (b *importing) hasImportedDigest(c iam.Client, marks []byte) bool {
+func (b *importing) hasImportedDigest(c iam.Client, was iam.Mark) bool {
 	if b.m.Version.Predates(iam.ImportsFollowAccess) {
 		return false
 	}
 
-	sum := sha256.Sum256([]byte(iam.SecretForm("", c.SecretDigest)))
-	p := &columnGroups{}
-	p.add(string(sum[:]))
-	return markAt(p.marks, 0) == markAt(marks, clientSecret) || !isSecretDigest(c.SecretDigest)
+	return was == markOfHash(iam.SecretForm("", c.SecretDigest)) || !isSecretDigest(c.SecretDigest)
 }
 
 // takeOverHold records that an administrator of this cluster has decided about an imported account, so that its source can't lift

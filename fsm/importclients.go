@@ -2,51 +2,14 @@ package fsm
 
 import (
 	"bytes"
-	"strconv"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
 
-// The parts of a client.
-const (
-	clientName = iota
-	clientSecret
-	clientActive
-	clientTrusted
-	clientScopes
-	clientLimits
-	clientText
-	clientRest
-	clientSignIn // only of clients that sign people in at the source, or did
-)
-
-func partsOfClient(row ImportedClient) *columnGroups {
-	c, p := &row.Client, &columnGroups{marks: make([]byte, 0, (clientRest+1)*markBytes)}
-	p.add(c.ClientID, string(c.Type))
-	p.add(string(row.Hash))
-	p.add(strconv.FormatBool(c.Active))
-	p.add(strconv.FormatBool(c.Trusted))
-	p.add(row.Scopes...)
-	number := func(n int64) string { return strconv.FormatInt(n, 10) }
-	p.add(append([]string{number(c.AccessLifetime), number(c.RefreshLifetime), number(c.RatePerMinute), number(c.RatePerHour)}, c.AllowedIPs...)...)
-	p.add(c.Name, c.Description, c.ContactEmail, c.WebsiteURL, c.WebhookURL)
-	p.add(append(moments(c.LastUsed, c.CreatedAt, c.UpdatedAt), number(c.TotalRequests))...)
-	return p
-}
-
-func (b *importing) extendedPartsOfClient(row ImportedClient, rec iam.Imported) *columnGroups {
-	p := partsOfClient(row)
-	p.grow = true
-	if row.Client.Configured() || len(rec.Marks) > clientSignIn*markBytes {
-		p.add(string(store.Encode(row.Client.SignIn)))
-	}
-	return p
-}
-
 // leavesClientAsIs is leavesUserAsIs for a client.
-func (b *importing) leavesClientAsIs(row ImportedClient, old iam.Client, p *columnGroups, rec iam.Imported) bool {
-	if b.replacesUnusableHash(old.SecretHash, row.Client.SecretHash) || b.secretOutlivesSource(old, row.Client, p) {
+func (b *importing) leavesClientAsIs(row ImportedClient, old iam.Client, rec iam.Imported) bool {
+	if b.replacesUnusableHash(old.SecretHash, row.Client.SecretHash) || b.secretOutlivesSource(old, row) {
 		return false
 	}
 	return rec.AwaitsSince == 0 // otherwise the row has just returned
@@ -55,15 +18,18 @@ func (b *importing) leavesClientAsIs(row ImportedClient, old iam.Client, p *colu
 // client imports a client. If its client_id is taken and last is false, it waits for a retry; see importWithRetry.
 func (b *importing) client(row ImportedClient, last bool) (waits bool, err error) {
 	sent, id := row, row.Client.ID
-	rec, known := b.known(iam.ImportClient, id)
-	p := b.extendedPartsOfClient(row, rec)
+	stored, known := b.known(iam.ImportClient, id)
+	if b.keepsOldMarks(stored) {
+		return b.clientBefore(row, last)
+	}
+
 	old, exists := b.tx.Client(id)
-	marks := marksOfClientDetails(&row.Client)
+	m := compareClient(row, old, stored)
+	m.rec.Given = b.given(iam.ImportScope, row.Scopes)
 
 	switch {
-	case exists && known && p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && b.leavesClientAsIs(row, old, p, rec):
-		b.recordGiven(rec, b.given(iam.ImportScope, row.Scopes))
-		b.done(iam.ImportClient, id, iam.ImportUnchanged)
+	case exists && known && len(m.changed) == 0 && b.leavesClientAsIs(row, old, m.rec):
+		b.leaveUnchanged(stored, m.rec)
 		return false, nil
 	case b.refusesFed(iam.ImportClient, id, old.Fed):
 		return false, nil
@@ -75,36 +41,20 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 		return false, nil
 	}
 
-	if b.takesRest {
-		p.marks, marks = withMarksOf(p.marks, rec.Marks, withheldClientParts(row.Client)...), withMarksOf(marks, rec.Details, clientRegistrantDetail, clientAssociationsDetail)
-	}
-
-	switch missing := b.bindAccessRules(&row); {
-	case missing == "":
-	case !b.takesRest:
+	missing := b.bindAccessRules(&row)
+	if missing != "" && !b.takesRest {
 		b.refuseAccessRules(id, missing)
 		b.takeRestOfClient(sent)
 		return false, nil
-	default:
-		if unbound := b.changedReferences(sent.Client, rec.Details, marks); len(unbound) > 0 { // the earlier rules may give more access
-			disableUntilCorrected(&row, old, p)
-			marks = withMarksOf(marks, rec.Details, unbound...)
-		}
 	}
 
-	if b.takesRest {
-		marks = withholdClientRules(b.m, &row, old, p, marks, rec)
-	}
-
-	c := b.mergedClient(row, old, exists, p, rec)
-	clientDetails.merge(&c, &row.Client, rec.Details, marks)
-
-	if b.refusesAssociations(old, c) || b.refusesAPIAudience(old, c) {
+	c := b.mergedClient(row, old, m)
+	if !b.takesRest && (b.refusesAssociations(old, c) || b.refusesAPIAudience(old, c)) {
 		b.takeRestOfClient(sent)
 		return false, nil
 	}
 
-	c.Hold, c.Active = b.followHold(old.Hold, c.Hold, c.Active, &rec)
+	c.Hold, c.Active = b.followHold(old.Hold, c.Hold, c.Active, &m.rec)
 	if b.dropEndedSecrets(old, &c) {
 		b.refuse(iam.ImportClient, id, "client_secret_hash", secretHasReturned)
 		b.takeRestOfClient(sent)
@@ -114,43 +64,53 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	if c.SecretHash != row.Client.SecretHash || !bytes.Equal(c.SecretDigest, row.Client.SecretDigest) {
 		copyPreviousSecret(&c, &old) // the secret was replaced here: none of the source's may come back
 	}
-	if b.narrows() {
-		marks = withholdFromClient(b.m, &c, old, p, marks, rec)
+	if b.takesRest {
+		c = narrowRefusedClient(old, c, m, missing != "")
 	}
 
-	if c.ClientID != old.ClientID && b.clientIDTaken(c) {
-		if !last {
-			return true, nil
-		}
-
-		renamed, refused, err := b.conflict(iam.ImportClient, id, "client_id", "client_id", func() string { return b.otherClientID(c) })
-		if err != nil {
-			return false, err
-		}
-
-		if renamed == "" {
-			b.refuseByRule(iam.ImportClient, id, refused.Rule, refused.Field, refused.Message)
-			b.takeRestOfClient(sent)
-			return false, nil
-		}
-
-		c.ClientID = renamed
+	if waits, isRefused, err := b.settleClientID(sent, old, &c, last); waits || isRefused || err != nil {
+		return waits, err
 	}
 
-	b.followRestore(old, &c, p.changed(rec.Marks, clientActive))
+	b.followRestore(old, &c, m.changed.has("Active") && (!b.takesRest || !row.Client.Active))
 	b.followClientLockDown(old, &c)
-	if rec.AwaitsDeletion {
+	if m.rec.AwaitsDeletion {
 		b.settleKeysOfReturnedClient(old, c)
 	}
 
 	outcome := b.putClient(old, c, exists)
 	b.noteUnusableSecret(c, outcome)
 
-	rec = iam.Imported{Kind: iam.ImportClient, ID: id, Marks: p.marks, Details: marks, Hold: rec.Hold}
-	rec.Given = b.given(iam.ImportScope, row.Scopes)
-	b.remember(rec)
+	b.remember(iam.Imported{Kind: iam.ImportClient, ID: id, Fields: m.rec.Fields, Hold: m.rec.Hold, Given: m.rec.Given})
 	b.done(iam.ImportClient, id, outcome)
 	return false, nil
+}
+
+// settleClientID is settleNames for a client. It refuses the row itself.
+func (b *importing) settleClientID(
+	sent ImportedClient, old iam.Client, c *iam.Client, last bool,
+) (waits, isRefused bool, err error) {
+	if c.ClientID == old.ClientID || !b.clientIDTaken(*c) {
+		return false, false, nil
+	}
+	if !last {
+		return true, false, nil
+	}
+
+	otherID := func() string { return b.otherClientID(*c) }
+	renamed, refused, err := b.conflict(iam.ImportClient, c.ID, "client_id", "client_id", otherID)
+	if err != nil {
+		return false, false, err
+	}
+
+	if renamed == "" {
+		b.refuseByRule(iam.ImportClient, c.ID, refused.Rule, refused.Field, refused.Message)
+		b.takeRestOfClient(sent)
+		return false, true, nil
+	}
+
+	c.ClientID = renamed
+	return false, false, nil
 }
 
 func (b *importing) followRestore(old iam.Client, c *iam.Client, statusChanged bool) {
@@ -193,79 +153,16 @@ func (b *importing) otherClientID(c iam.Client) string {
 
 func clientIDWith(name, end string) string { return name[:min(len(name), 255-1-len(end))] + "-" + end }
 
-// mergedClient is like merged, for clients.
-func (b *importing) mergedClient(row ImportedClient, old iam.Client, exists bool, p *columnGroups, rec iam.Imported) iam.Client {
-	c := row.Client
-	if b.batch.KeepRates {
-		c.RatePerMinute, c.RatePerHour = old.RatePerMinute, old.RatePerHour
-	}
-
-	c.CreatedAt, c.UpdatedAt = b.times(c.CreatedAt, c.UpdatedAt, old.CreatedAt, old.UpdatedAt)
-	if !exists || p.changed(rec.Marks, clientScopes) {
-		scopes, all := b.scopesNamed(row.Scopes)
-		c.Scopes = distinct(append(scopes, b.ownScopes(old.Scopes, rec, clientScopes)...))
-		if !all {
-			p.forget(clientScopes)
-		}
-	} else {
-		c.Scopes = old.Scopes
-	}
-
-	if b.takesRest {
-		c.Scopes = p.withoutAdditions(clientScopes, c.Scopes, old.Scopes)
-	}
-	if !exists {
-		return c
-	}
-	return b.changedClient(old, c, p, rec.Marks)
-}
-
-// changedClient copies the parts that the source has changed into the stored client c.
-func (b *importing) changedClient(c, source iam.Client, p *columnGroups, was []byte) iam.Client {
-	c.Scopes, c.CreatedAt, c.UpdatedAt = source.Scopes, source.CreatedAt, source.UpdatedAt
-	c.LastUsed, c.TotalRequests = max(c.LastUsed, source.LastUsed), max(c.TotalRequests, source.TotalRequests)
-	source.SAML, source.Protocol = c.SAML, c.Protocol // see clientDetails
-
-	if p.optionalChanged(clientSignIn, was, c.Configured()) {
-		c.SignIn = source.SignIn
-	}
-	if b.takesSecret(c, source, p, was) {
-		c.SecretDigest, c.SecretHash = source.SecretDigest, source.SecretHash
-		copyPreviousSecret(&c, &source)
-	}
-
-	if p.changed(was, clientName) {
-		c.ClientID, c.Type = source.ClientID, source.Type
-	} else if b.takesRest && c.Type != source.Type && source.Type == iam.Confidential { // or it would still need no secret
-		c.Type = source.Type
-		p.forget(clientName)
-	}
-
-	if p.changed(was, clientActive) {
-		c.Active = source.Active
-	}
-	if p.changed(was, clientTrusted) {
-		c.Trusted = source.Trusted
-	}
-	if p.changed(was, clientLimits) {
-		c.AccessLifetime, c.RefreshLifetime, c.RatePerMinute, c.RatePerHour = source.AccessLifetime, source.RefreshLifetime, source.RatePerMinute, source.RatePerHour
-		c.AllowedIPs = source.AllowedIPs
-	}
-	if p.changed(was, clientText) {
-		c.Name, c.Description, c.ContactEmail, c.WebsiteURL, c.WebhookURL = source.Name, source.Description, source.ContactEmail, source.WebsiteURL, source.WebhookURL
-	}
-	return c
-}
-
 // takesSecret tells whether to import the source's secret. A secret that was created here stays, because programs already use it.
-func (b *importing) takesSecret(here, source iam.Client, p *columnGroups, marks []byte) bool {
-	changed := p.changed(marks, clientSecret)
-	replaced := !isMarkOfHash(p.marks, clientSecret, "") && !b.m.Version.Predates(iam.ReplacedHashesEnd)
+func (b *importing) takesSecret(here iam.Client, row ImportedClient, rec iam.Imported) bool {
+	source, was := row.Client, clientMark(rec, "SecretHash")
+	changed := was != iam.MarkOfText(string(row.Hash))
+	replaced := row.tellsSecret() && !b.m.Version.Predates(iam.ReplacedHashesEnd)
 	switch {
-	case b.replacesUnusableHash(here.SecretHash, source.SecretHash), b.secretOutlivesSource(here, source, p):
+	case b.replacesUnusableHash(here.SecretHash, source.SecretHash), b.secretOutlivesSource(here, row):
 		return true
 	case !changed || (source.SecretHash == here.SecretHash && bytes.Equal(source.SecretDigest, here.SecretDigest)):
-	case here.SecretDigest != nil && !b.hasImportedDigest(here, marks):
+	case here.SecretDigest != nil && !b.hasImportedDigest(here, was):
 		b.note("client_secret_hash", "the client keeps the secret that was created in Keystone. "+
 			"The secret from the source was not imported")
 	case iam.Unusable(source.SecretHash) && !replaced:
@@ -276,6 +173,8 @@ func (b *importing) takesSecret(here, source iam.Client, p *columnGroups, marks 
 	}
 	return false
 }
+
+func (r ImportedClient) tellsSecret() bool { return !bytes.Equal(r.Hash, untoldDigest[:]) }
 
 const secretHasReturned = "this secret was replaced or revoked, and can't be used again. The secret that the source " +
 	"had before has ended too. Create a new secret in the source, or with \"keystone client rotate-secret\""

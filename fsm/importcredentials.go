@@ -100,10 +100,8 @@ func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, mark iam.
 func (b *importing) endReplacedSecret(row ImportedClient) {
 	old, exists := b.tx.Client(row.Client.ID)
 	rec, _ := b.known(iam.ImportClient, row.Client.ID)
-	p := partsOfClient(row)
-	isChanged := markAt(p.marks, clientSecret) != markAt(rec.Marks, clientSecret) && !isMarkOfHash(p.marks, clientSecret, "")
-	p.marks = withMarksOf(rec.Marks, p.marks, clientSecret)
-	if !exists || old.Fed || !isChanged || !b.takesSecret(old, row.Client, p, rec.Marks) {
+	isChanged := clientMark(rec, "SecretHash") != iam.MarkOfText(string(row.Hash)) && row.tellsSecret()
+	if !exists || old.Fed || !isChanged || !b.takesSecret(old, row, rec) {
 		return
 	}
 
@@ -127,8 +125,8 @@ func (b *importing) outlivesSource(here iam.User, row ImportedUser, rec iam.Impo
 }
 
 // secretOutlivesSource is outlivesSource for a client. A secret that was created in Keystone has a digest, and no hash.
-func (b *importing) secretOutlivesSource(here, source iam.Client, p *columnGroups) bool {
-	unsupported := iam.Unusable(source.SecretHash) && !isMarkOfHash(p.marks, clientSecret, "")
+func (b *importing) secretOutlivesSource(here iam.Client, row ImportedClient) bool {
+	unsupported := iam.Unusable(row.Client.SecretHash) && row.tellsSecret()
 	isImported := here.SecretDigest == nil && here.SecretHash != ""
 	return unsupported && isImported && !iam.Unusable(here.SecretHash) && !b.m.Version.Predates(iam.ReplacedHashesEnd)
 }
@@ -152,11 +150,7 @@ func (b *importing) endLoginsOfReplacedPassword(old iam.User, row ImportedUser, 
 	}
 }
 
-// isMarkOfHash tells whether a part of a row was made from this hash of the source.
-func isMarkOfHash(marks []byte, part int, hash string) bool {
-	return markOfHash(hash) == markAt(marks, part)
-}
-
+// markOfHash returns the mark of a password or secret that has this hash at the source.
 func markOfHash(hash string) iam.Mark {
 	sum := sha256.Sum256([]byte(hash))
 	return iam.MarkOfText(string(sum[:]))

@@ -27,53 +27,7 @@ var (
 		func(to, from *iam.Role) { to.Protected = from.Protected },
 		func(to, from *iam.Role) { to.BuiltIn = from.BuiltIn },
 	}
-	clientDetails = details[iam.Client]{
-		func(to, from *iam.Client) { to.Audiences = from.Audiences },
-		func(to, from *iam.Client) { to.TokenFormat, to.TokenAlgorithm = from.TokenFormat, from.TokenAlgorithm },
-		clientRegistrantDetail: func(to, from *iam.Client) { to.Registrant, to.ManageDigest = from.Registrant, from.ManageDigest },
-		func(to, from *iam.Client) { to.SAML = from.SAML },
-		clientPreviousSecretDetail: copyPreviousSecret,
-		clientHoldDetail:           func(to, from *iam.Client) { to.Hold = from.Hold },
-		func(to, from *iam.Client) { to.AllowedRoles, to.AllowedGroups = from.AllowedRoles, from.AllowedGroups },
-		func(to, from *iam.Client) { to.SecondFactor = from.SecondFactor },
-		func(to, from *iam.Client) { to.Claims = from.Claims },
-		clientAssociationsDetail: func(to, from *iam.Client) { to.Associations = from.Associations },
-		func(to, from *iam.Client) { to.InsecureRedirects = from.InsecureRedirects },
-		func(to, from *iam.Client) { to.OpenPaths = from.OpenPaths },
-		func(to, from *iam.Client) { to.WildcardRedirects = from.WildcardRedirects },
-		func(to, from *iam.Client) { to.WebOrigins = from.WebOrigins },
-		func(to, from *iam.Client) { to.DefaultScopes = from.DefaultScopes },
-		func(to, from *iam.Client) { to.KeycloakTokens = from.KeycloakTokens },
-		func(to, from *iam.Client) { to.LimitRoles, to.TokenRoles = from.LimitRoles, from.TokenRoles },
-		func(to, from *iam.Client) { to.ServiceRoles = from.ServiceRoles },
-		func(to, from *iam.Client) { to.RoleNames = from.RoleNames },
-		func(to, from *iam.Client) { to.CacheLease = from.CacheLease },
-		func(to, from *iam.Client) { to.Workload = from.Workload },
-		func(to, from *iam.Client) { to.Protocol, to.Passwords = from.Protocol, from.Passwords },
-		func(to, from *iam.Client) { to.RADIUS = from.RADIUS },
-		func(to, from *iam.Client) { to.Linux, to.SudoGroup = from.Linux, from.SudoGroup },
-		func(to, from *iam.Client) { to.KeepSessions = from.KeepSessions },
-		clientAdmitDetail: func(to, from *iam.Client) {
-			to.AdmittedRoles, to.AdmittedGroups = from.AdmittedRoles, from.AdmittedGroups
-		},
-		func(to, from *iam.Client) { to.Routes = from.Routes },
-	}
 )
-
-// The details from clientAdmitDetail on have a mark only while they are set, so the marks of other rows keep their length.
-const clientAdmitDetail = 25
-
-// withoutUnsetMarks removes the marks of unset details from the end, down to the detail first.
-func withoutUnsetMarks(marks []byte, first int) []byte {
-	for last := len(marks)/markBytes - 1; last >= first && markAt(marks, last) == ([markBytes]byte{}); last-- {
-		marks = marks[:last*markBytes]
-	}
-	return marks
-}
-
-func marksOfClientDetails(c *iam.Client) []byte {
-	return withoutUnsetMarks(clientDetails.marks(c), clientAdmitDetail)
-}
 
 func copyPreviousSecret(to, from *iam.Client) {
 	to.PreviousDigest, to.PreviousHash, to.PreviousUntil = from.PreviousDigest, from.PreviousHash, from.PreviousUntil
@@ -207,19 +161,6 @@ func (p *columnGroups) changed(was []byte, part int) bool {
 		return len(was) >= to && !bytes.Equal(was[from:to], p.marks[from:to])
 	}
 	return len(was) != len(p.marks) || !bytes.Equal(was[from:to], p.marks[from:to])
-}
-
-// optionalChanged reports whether the source has changed the last part, which only some rows have. If no earlier import
-// has marked that part, a value that was set here stays.
-func (p *columnGroups) optionalChanged(part int, was []byte, setHere bool) bool {
-	from := part * markBytes
-	switch {
-	case len(p.marks) <= from:
-		return false
-	case len(was) <= from:
-		return !setHere
-	}
-	return !bytes.Equal(was[from:], p.marks[from:])
 }
 
 // same tells whether nothing has changed.

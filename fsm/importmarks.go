@@ -73,28 +73,67 @@ func markFields[R any](rec *iam.Imported, fields []*iam.Field[R], row *R, times 
 	return changed
 }
 
-// takeFields copies the changed fields, except for those that have a rule of their own.
-func takeFields[R any](to, source *R, fields []*iam.Field[R], changed changedFields, hasOwnRule []string) {
-	for _, f := range fields {
-		if changed.has(f.Go) && !slices.Contains(hasOwnRule, f.Go) {
+// fieldMerge compares a row with the last one about the same user or client.
+type fieldMerge[R any] struct {
+	fields   []*iam.Field[R] // those that the source has
+	changed  changedFields
+	was, rec iam.Imported // the record before and after this row
+}
+
+// start prepares rec for the row's marks. The first row about an account that exists already also gives it the empty
+// values of the basic fields, which every source has.
+func (m *fieldMerge[R]) start(exists bool, basic []string) {
+	if exists && m.was.Source == "" {
+		for _, field := range basic {
+			m.was.SetMark(field, iam.Mark{})
+		}
+	}
+	m.rec = m.was
+}
+
+// take copies the changed fields, except for those that have a rule of their own.
+func (m *fieldMerge[R]) take(to, source *R, hasOwnRule []string) {
+	for _, f := range m.fields {
+		if m.changed.has(f.Go) && !isAttribute(f.Go) && !slices.Contains(hasOwnRule, f.Go) {
 			f.Copy(to, source)
 		}
 	}
 }
 
+// idsOfChangedNames looks up the roles, groups or scopes of a row, if the source has changed them.
+func (m *fieldMerge[R]) idsOfChangedNames(field string, had []iam.ID, find func() ([]iam.ID, bool)) []iam.ID {
+	if !m.changed.has(field) {
+		return had
+	}
+
+	found, all := find()
+	if !all { // the rest may be there when the row comes again
+		m.rec.SetMark(field, iam.Mark{})
+	}
+	return found
+}
+
+// leaveUnchanged counts an unchanged row. It writes the record only to convert or complete it.
+func (b *importing) leaveUnchanged(stored, rec iam.Imported) {
+	if hasOldMarks(stored) || !slices.Equal(stored.Given, rec.Given) {
+		b.remember(rec)
+	}
+	b.done(rec.Kind, rec.ID, iam.ImportUnchanged)
+}
+
 // withholdMarks corrects the marks of a refused row, so that a valid row brings what was withheld. A field that was
-// applied keeps its new mark, and one that was withheld gets its mark from was back. One that was applied in part
+// applied keeps its new mark, and one that was withheld gets its old mark back. One that was applied in part
 // counts as changed, whatever the next row has.
-func withholdMarks[R any](rec, was *iam.Imported, fields []*iam.Field[R], old, wanted, narrowed *R) {
-	for _, f := range fields {
+func (m *fieldMerge[R]) withholdMarks(old, wanted, narrowed *R) {
+	for _, f := range m.fields {
 		switch {
 		case f.IsSameIn(narrowed, wanted):
 		case f.IsSameIn(narrowed, old):
-			rec.SetMark(f.Go, was.Mark(f.Go))
+			m.rec.SetMark(f.Go, m.was.Mark(f.Go))
 		default:
-			rec.SetMark(f.Go, iam.Mark{})
+			m.rec.SetMark(f.Go, iam.Mark{})
 		}
 	}
 
-	rec.SetMark(timesField, iam.Mark{}) // so that the next valid row never counts as unchanged
+	m.rec.SetMark(timesField, iam.Mark{}) // so that the next valid row never counts as unchanged
 }

@@ -96,6 +96,107 @@ func TestSourceChangesOnlyTheFieldThatItChanges(t *testing.T) {
 	}
 }
 
+// clientEdits are userEdits for a client.
+var clientEdits = map[string]func(c *iam.Client, n int){
+	"name":                      func(c *iam.Client, n int) { c.Name = fmt.Sprint(n) },
+	"description":               func(c *iam.Client, n int) { c.Description = fmt.Sprint(n) },
+	"contact_email":             func(c *iam.Client, n int) { c.ContactEmail = fmt.Sprint(n, "@shop.example") },
+	"access_token_lifetime":     func(c *iam.Client, n int) { c.AccessLifetime = int64(600 + n) },
+	"refresh_token_lifetime":    func(c *iam.Client, n int) { c.RefreshLifetime = int64(6000 + n) },
+	"rate_limit_per_hour":       func(c *iam.Client, n int) { c.RatePerHour = int64(100 + n) },
+	"allowed_ips":               func(c *iam.Client, n int) { c.AllowedIPs = []string{fmt.Sprint("10.", n, ".0.0/16")} },
+	"redirect_uris":             func(c *iam.Client, n int) { c.RedirectURIs = []string{fmt.Sprint("https://a.example/", n)} },
+	"post_logout_redirect_uris": func(c *iam.Client, n int) { c.LogoutURIs = []string{fmt.Sprint("https://a.example/", n)} },
+	"backchannel_logout_uri":    func(c *iam.Client, n int) { c.BackchannelURI = fmt.Sprint("https://a.example/", n) },
+}
+
+func (s *importer) editClient(id iam.ID, edit func(*iam.Client)) (c iam.Client) {
+	s.write(func(tx *store.Tx, _ Meta) {
+		c, _ = tx.Client(id)
+		edit(&c)
+		tx.PutClient(c)
+	})
+	return c
+}
+
+func TestSourceChangesOnlyTheFieldOfAClientThatItChanges(t *testing.T) {
+	editAll := func(c *iam.Client, n int) {
+		for _, edit := range clientEdits {
+			edit(c, n)
+		}
+	}
+
+	for _, firstVersion := range []uint64{OldestVersion, version} {
+		for _, name := range slices.Sorted(maps.Keys(clientEdits)) {
+			s, row := importAt(t, firstVersion), tool(7, "shop", "h")
+			editAll(&row.Client, 0)
+			s.bring(ImportBatch{Clients: []ImportedClient{row}})
+			want := s.editClient(row.Client.ID, func(c *iam.Client) { editAll(c, 1) })
+
+			s.atVersion(version)
+			s.want("+0 ~0 =1 -0 !0", ImportBatch{Clients: []ImportedClient{row}})
+
+			clientEdits[name](&row.Client, 2)
+			clientEdits[name](&want, 2)
+			s.view(func(r *store.Reader) {
+				rec, _ := r.Imported(iam.ImportClient, row.Client.ID)
+				changed := iam.Without(slices.Collect(maps.Keys(clientEdits)), row.UnchangedFields(rec))
+				if !slices.Equal(changed, []string{name}) {
+					t.Errorf("after a change of %s, these have changed: %q", name, changed)
+				}
+			})
+
+			s.want("+0 ~1 =0 -0 !0", ImportBatch{Clients: []ImportedClient{row}})
+			got := stored(s.machine, (*store.Reader).Client, row.Client.ID)
+			if names := iam.ClientFields.Differences(&want, &got); len(names) > 0 {
+				t.Errorf("%s, first imported by version %d: these differ: %q", name, firstVersion, names)
+			}
+		}
+	}
+}
+
+func TestEditsOfBothSidesDoNotOpenAClient(t *testing.T) {
+	s, row := importAt(t, version), tool(7, "shop", "h")
+	deck := []ImportedGroup{{Group: iam.Group{ID: id('G', 1), Name: "deck"}}}
+	row.RuleRoles, row.Client.AllowedRoles = []string{"admin"}, []iam.ID{StandIn(iam.ImportRole, "admin")}
+	row.RuleGroups, row.Client.AllowedGroups = []string{"deck"}, []iam.ID{StandIn(iam.ImportGroup, "deck")}
+	row.Client.Grants = []string{iam.GrantAuthorizationCode, iam.GrantClientCredentials}
+	row.Client.RedirectURIs = []string{"https://shop.example/a"}
+	s.want("+2 ~0 =0 -0 !0", ImportBatch{Groups: deck, Clients: []ImportedClient{row}})
+
+	row.Client.Grants = []string{iam.GrantClientCredentials}
+	s.bring(ImportBatch{Clients: []ImportedClient{row}})
+
+	s.editClient(row.Client.ID, func(c *iam.Client) { c.AllowedRoles, c.Grants = nil, nil })
+	row.Client.AllowedGroups, row.Client.RedirectURIs = nil, nil
+	s.bring(ImportBatch{Clients: []ImportedClient{row}})
+
+	if c := stored(s.machine, (*store.Reader).Client, row.Client.ID); !c.Restricted() || c.AllowsGrant(iam.GrantPassword) {
+		t.Errorf("the client is %+v", c)
+	}
+}
+
+func TestSourceChangesOnlyTheTextOfAScopeThatItChanges(t *testing.T) {
+	for _, firstVersion := range []uint64{OldestVersion, version} {
+		s := importAt(t, firstVersion)
+		scope := iam.Scope{ID: id('P', 1), Name: "read:orders", Description: "there", Resource: "orders"}
+		s.bring(ImportBatch{Scopes: []iam.Scope{scope}})
+
+		edited := stored(s.machine, (*store.Reader).Scope, scope.ID)
+		edited.Description = "here"
+		s.write(func(tx *store.Tx, _ Meta) { tx.PutScope(edited) })
+
+		s.atVersion(version)
+		s.want("+0 ~0 =1 -0 !0", ImportBatch{Scopes: []iam.Scope{scope}})
+		scope.Resource = "sales"
+		s.want("+0 ~1 =0 -0 !0", ImportBatch{Scopes: []iam.Scope{scope}})
+
+		if got := stored(s.machine, (*store.Reader).Scope, scope.ID); got.Description != "here" || got.Resource != "sales" {
+			t.Errorf("first imported by version %d: %+v", firstVersion, got)
+		}
+	}
+}
+
 func TestChangedRowConvertsItsRecord(t *testing.T) {
 	s, row := importAt(t, OldestVersion), theirs(3, "cat", "h")
 	row.User.LastName, row.User.Locale = "Hill", "de"
@@ -171,6 +272,19 @@ func goNamesOf[R any](fields iam.Fields[R]) (names []string) {
 		names = append(names, fields[i].Go)
 	}
 	return names
+}
+
+func TestOldLayoutsHaveTheFieldsOfTheirMarks(t *testing.T) {
+	if len(oldUserDetails) != len(userDetails) || len(oldClientDetails) != len(clientDetails) {
+		t.Error("a detail has no place in its layout")
+	}
+
+	users := slices.Concat(slices.Concat(oldUserParts...), slices.Concat(oldUserDetails...))
+	clients := slices.Concat(slices.Concat(oldClientParts...), slices.Concat(oldClientDetails...))
+	unknown := slices.Concat(iam.Without(users, goNamesOf(iam.UserFields)), iam.Without(clients, goNamesOf(iam.ClientFields)))
+	if unknown = iam.Without(unknown, []string{timesField}); len(unknown) > 0 {
+		t.Errorf("these fields were renamed, so their stored marks no longer count: %q", unknown)
+	}
 }
 
 func TestRecordOfAUserStaysSmall(t *testing.T) {

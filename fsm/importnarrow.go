@@ -39,7 +39,7 @@ func withoutCredentials(rec iam.Imported) iam.Imported {
 func (b *importing) narrowUser(u *iam.User, old iam.User, row ImportedUser, m *userMerge) {
 	wanted := *u
 	*u = b.narrowedUser(old, wanted, row, m.was, &m.rec)
-	withholdMarks(&m.rec, &m.was, m.fields, &old, &wanted, u)
+	m.withholdMarks(&old, &wanted, u)
 
 	if iam.Unusable(old.PasswordHash) { // withoutNewCredentials has taken the password out of the row
 		m.rec.SetMark("PasswordHash", m.was.Mark("PasswordHash"))
@@ -77,21 +77,6 @@ func (b *importing) narrowedUser(old, wanted iam.User, row ImportedUser, was iam
 		}
 	}
 	return u
-}
-
-// withholdFromClient is narrowUser for a client.
-func withholdFromClient(m Meta, c *iam.Client, old iam.Client, p *columnGroups, marks []byte, was iam.Imported) []byte {
-	wanted := *c
-	*c = narrowClient(m, old, wanted)
-	p.marks = withMarksOf(p.marks, was.Marks, clientLimits, clientText)
-	if !slices.Equal(c.AllowedIPs, old.AllowedIPs) {
-		p.forget(clientLimits)
-	}
-	if !sameRow(c.SignIn, wanted.SignIn) { // such as the order of a list
-		p.marks = withMarksOf(p.marks, nil, clientSignIn)
-	}
-	p.forget(clientRest)
-	return withoutUnsetMarks(clientDetails.marksAfterRefusal(&old, &wanted, c, was.Details, marks), clientAdmitDetail)
 }
 
 // marksAfterRefusal returns the marks to store for a narrowed row. A part that was applied gets its new mark, and a

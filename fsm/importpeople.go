@@ -11,7 +11,7 @@ import (
 func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	sent, id := row, row.User.ID
 	stored, known := b.known(iam.ImportUser, id)
-	if !b.m.Version.Has(iam.SixImportRules) || (b.takesRest && hasOldMarks(stored)) { // a refused row converts no record
+	if b.keepsOldMarks(stored) {
 		return b.userBefore(row, last)
 	}
 
@@ -30,10 +30,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 
 	switch {
 	case exists && known && len(m.changed) == 0 && !hasOutdatedPassword && b.leavesUserAsIs(row, old, *rec):
-		if hasOldMarks(stored) {
-			b.remember(*rec)
-		}
-		b.done(iam.ImportUser, id, iam.ImportUnchanged)
+		b.leaveUnchanged(stored, *rec)
 		return false, nil
 	case b.refusesUser(sent, old, *rec):
 		return false, nil

@@ -11,6 +11,12 @@ import (
 // This file and importprofilebefore.go have the merge of users until iam.SixImportRules, in which one mark stands for
 // several fields.
 
+// keepsOldMarks tells whether a row is merged the old way. A refused row converts no record: its values may be wrong,
+// and the usual row would then look changed in each field of a part.
+func (b *importing) keepsOldMarks(rec iam.Imported) bool {
+	return !b.m.Version.Has(iam.SixImportRules) || (b.takesRest && hasOldMarks(rec))
+}
+
 // userBefore is user with the old marks.
 func (b *importing) userBefore(row ImportedUser, last bool) (waits bool, err error) {
 	sent := row

@@ -8,14 +8,6 @@ import (
 
 // A refused row must not hide that its source has taken access away.
 
-// The positions, in clientDetails, of the details that can conflict with other rows or give access.
-const (
-	clientRegistrantDetail     = 2
-	clientPreviousSecretDetail = 4
-	clientHoldDetail           = 5
-	clientAssociationsDetail   = 9
-)
-
 // takeRestOfRow applies a refused row once more, if this source has imported the row before. It leaves out the parts that can be in
 // conflict or give access. The row still counts as refused.
 func (b *importing) takeRestOfRow(kind iam.ImportKind, id iam.ID, take func()) {
@@ -61,30 +53,6 @@ func (p *columnGroups) withoutAdditions(part int, wanted, had []iam.ID) (kept []
 		}
 	}
 	return kept
-}
-
-// withheldClientParts lists the parts of a refused client that count as unchanged.
-func withheldClientParts(c iam.Client) []int {
-	parts := []int{clientName}
-	if c.Active {
-		parts = append(parts, clientActive)
-	}
-	if c.Trusted {
-		parts = append(parts, clientTrusted)
-	}
-	return parts
-}
-
-// changedReferences lists the details of a client that name roles or groups, and that the source has changed.
-func (b *importing) changedReferences(sent iam.Client, was, marks []byte) (changed []int) {
-	sent.AccessRules = sent.WithReferences(func(iam.ID) iam.ID { return iam.ID{} })
-	withoutReferences := marksOfClientDetails(&sent)
-	for i := range len(marks) / markBytes {
-		if mark := markAt(marks, i); mark != markAt(was, i) && mark != markAt(withoutReferences, i) {
-			changed = append(changed, i)
-		}
-	}
-	return changed
 }
 
 // takeUserRow imports a user, or the rest of a row that the proposer has refused. A refused row waits until after the
@@ -184,11 +152,11 @@ func (b *importing) disableBlockedClient(account BlockedAccount) {
 		b.remember(rec)
 	}
 
-	var status []byte
+	var status iam.Mark
 	if account.Disabled {
-		status = partsOfClient(ImportedClient{}).marks
+		status = markOfFlag(false)
 	}
-	if !known || !old.Active || old.Fed || markAt(status, clientActive) == markAt(rec.Marks, clientActive) {
+	if !known || !old.Active || old.Fed || status == clientMark(rec, "Active") {
 		return
 	}
 
@@ -201,7 +169,7 @@ func (b *importing) disableBlockedClient(account BlockedAccount) {
 		b.putClient(old, c, true)
 	}
 
-	rec.Marks = withMarksOf(rec.Marks, status, clientActive)
+	setClientMark(&rec, "Active", status)
 	b.remember(rec)
 	b.noteBlocked(account.ImportedKey)
 }
@@ -214,44 +182,6 @@ func (b *importing) noteBlocked(key ImportedKey) {
 		Field:   "is_active",
 		Reason:  "the account is disabled until you import a valid row",
 	})
-}
-
-// withholdClientRules lets a refused row change a client's sign-in settings and access rules only if it narrows them. If the row may
-// both give and take access, the client is disabled. It returns the marks of the details to merge.
-func withholdClientRules(
-	m Meta, row *ImportedClient, old iam.Client, p *columnGroups, details []byte, rec iam.Imported,
-) []byte {
-	wanted := old
-	if p.optionalChanged(clientSignIn, rec.Marks, old.Configured()) {
-		wanted.SignIn = row.Client.SignIn
-		wanted.SAML, wanted.Protocol = old.SAML, old.Protocol // see clientDetails
-	}
-	if p.changed(rec.Marks, clientLimits) {
-		wanted.AllowedIPs = row.Client.AllowedIPs
-	}
-
-	clientDetails.merge(&wanted, &row.Client, rec.Details, withMarksOf(details, rec.Details, clientPreviousSecretDetail, clientHoldDetail))
-	if onlyNarrowsClient(m, old, wanted) {
-		return details
-	}
-
-	const signInAt = clientSignIn * markBytes
-	p.marks = slices.Concat(p.marks[:signInAt], rec.Marks[min(len(rec.Marks), signInAt):])
-	if !slices.Equal(wanted.AllowedIPs, old.AllowedIPs) {
-		p.marks = withMarksOf(p.marks, rec.Marks, clientLimits)
-	}
-	if !onlyNarrowsClient(m, wanted, old) {
-		disableUntilCorrected(row, old, p)
-	}
-	return withMarksOf(rec.Details, details, clientPreviousSecretDetail, clientHoldDetail)
-}
-
-// disableUntilCorrected makes a refused row disable its client. A client that was disabled here stays so after the correction.
-func disableUntilCorrected(row *ImportedClient, old iam.Client, p *columnGroups) {
-	if old.Active && row.Client.Active {
-		row.Client.Active = false
-		p.forget(clientActive) // as in disableBlocked
-	}
 }
 
 // At a site, an import refuses each fed row individually. Otherwise checkNotFed would refuse the whole batch, and the

@@ -25,7 +25,12 @@ func (b *importing) scope(s iam.Scope) {
 	rec, known := b.resume(iam.ImportScope, s.ID, s.Name)
 	here, exists := b.tx.ScopeByName(s.Name)
 	marks := scopeDetails.marks(&s)
+	was := rec
+	texts := b.markTextsOfScope(&rec, s)
 	if known && exists && here.ID == rec.Local() && p.same(rec.Marks) && bytes.Equal(marks, rec.Details) {
+		if !bytes.Equal(was.Fields, rec.Fields) {
+			b.remember(rec)
+		}
 		b.done(iam.ImportScope, s.ID, iam.ImportUnchanged)
 		return
 	}
@@ -56,12 +61,16 @@ func (b *importing) scope(s iam.Scope) {
 	if exists {
 		n = here
 		scopeDetails.merge(&n, &s, rec.Details, marks)
-		if p.changed(rec.Marks, partText) {
-			n.Description, n.Resource = mergedText(s.Description, here.Description, known), mergedText(s.Resource, here.Resource, known)
+		if p.changed(rec.Marks, partText) && texts.has("Description") {
+			n.Description = mergedText(s.Description, here.Description, known)
+		}
+		if p.changed(rec.Marks, partText) && texts.has("Resource") {
+			n.Resource = mergedText(s.Resource, here.Resource, known)
 		}
 	}
 
 	rec = adopt(rec, iam.ImportScope, s.ID, here.ID, known, exists)
+	b.markTextsOfScope(&rec, s)
 	n.CreatedAt, n.UpdatedAt = b.times(s.CreatedAt, s.UpdatedAt, here.CreatedAt, here.UpdatedAt)
 	outcome := outcomeOf(exists, bytes.Equal(store.Encode(&here), store.Encode(&n)))
 	if outcome != iam.ImportUnchanged {
@@ -73,6 +82,21 @@ func (b *importing) scope(s iam.Scope) {
 	rec.Marks, rec.Details = p.marks, marks
 	b.remember(rec)
 	b.done(iam.ImportScope, s.ID, outcome)
+}
+
+// markTextsOfScope tells which of the two texts the source may have changed. They also share the mark partText.
+func (b *importing) markTextsOfScope(rec *iam.Imported, s iam.Scope) changedFields {
+	both := changedFields{"Description", "Resource"}
+	if !b.m.Version.Has(iam.SixImportRules) {
+		return both
+	}
+
+	isUnmarked := hasOldMarks(*rec)
+	rec.SetMark("Name", iam.MarkOfText(s.Name)) // a record without any mark would count as old
+	texts := map[string]string{"Description": s.Description, "Resource": s.Resource}
+	return slices.DeleteFunc(both, func(field string) bool {
+		return !updateMark(rec, field, iam.MarkOfText(texts[field])) && !isUnmarked
+	})
 }
 
 // adopt maps a source row to its local row. A row that existed before the import is marked Adopted, so the import can't delete it.

@@ -1,11 +1,10 @@
 package fsm
 
 import (
-	"cmp"
+	"reflect"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/store"
 )
 
 // This file tells "keystone import verify" which fields the source has not changed since their last import. If such a
@@ -15,17 +14,6 @@ import (
 type fieldsOfParts [][]string
 
 var (
-	fieldsOfClientParts = fieldsOfParts{
-		clientSecret:  {"client_secret_hash"},
-		clientActive:  {"is_active"},
-		clientTrusted: {"is_trusted"},
-		clientScopes:  {"scopes"},
-		clientLimits: {
-			"access_token_lifetime", "refresh_token_lifetime", "rate_limit_per_minute", "rate_limit_per_hour", "allowed_ips",
-		},
-		clientText:   {"name", "description", "contact_email", "website_url", "webhook_url"},
-		clientSignIn: {"sign_in"},
-	}
 	fieldsOfScopeParts = fieldsOfParts{partName: {"name"}, partText: {"description", "resource"}}
 	fieldsOfRoleParts  = fieldsOfParts{partName: {"name"}, partText: {"description"}, partScopes: {"scopes"}}
 	fieldsOfGroupParts = fieldsOfParts{
@@ -46,7 +34,7 @@ func (f fieldsOfParts) unchanged(now, was []byte) (fields []string) {
 	return fields
 }
 
-// namesInExports are the names of the fields that the API of users lacks, or calls otherwise. A password has none,
+// namesInExports are the names of the fields that the API lacks, or calls otherwise. A password has none,
 // because its dates say which side has changed it.
 var namesInExports = map[string]string{
 	"DirectoryName":   "directory_name",
@@ -55,6 +43,27 @@ var namesInExports = map[string]string{
 	"MustConfirm":     "must_confirm",
 	"ConfirmedApart":  "confirmed_apart",
 	"LockedUntil":     "locked_until",
+	"SecretHash":      "client_secret_hash",
+	"Registrant":      "registrant",
+	"ManageDigest":    "registration_token_digest",
+	"ClientID":        "", // it may have been chosen in a conflict
+}
+
+// namesOfUnchanged returns the names in which no field has changed. Several fields can share a name.
+func namesOfUnchanged[R any](fields []*iam.Field[R], changed changedFields) []string {
+	var all, others []string
+	for _, f := range fields {
+		name, isSpecial := namesInExports[f.Go]
+		if !isSpecial {
+			name = f.Name
+		}
+
+		all = append(all, name)
+		if name == "" || changed.has(f.Go) {
+			others = append(others, name)
+		}
+	}
+	return iam.Without(all, others)
 }
 
 // UnchangedFields returns the fields that are as at the last import. named are those of the profile that a mapping names.
@@ -70,15 +79,7 @@ func (row ImportedUser) UnchangedFields(rec iam.Imported, named []string) (uncha
 
 	rec = convertedUserRecord(rec, source, row, iam.Profile{})
 	fields := source.fields(row.User.Profile, iam.Profile{})
-	changed := markUser(&rec, fields, row)
-
-	for _, f := range fields {
-		name := cmp.Or(namesInExports[f.Go], f.Name)
-		isChanged := changed.has(f.Go) || (name == "attributes" && slices.ContainsFunc(changed, isAttribute))
-		if name != "" && !isChanged {
-			unchanged = append(unchanged, name)
-		}
-	}
+	unchanged = namesOfUnchanged(fields, markUser(&rec, fields, row))
 
 	if row.Organization != nil && !row.movesSince(rec) {
 		unchanged = append(unchanged, "organization")
@@ -112,11 +113,17 @@ func HadRoles(rec iam.Imported, roles []string) bool {
 
 // UnchangedFields returns the fields that are as at the last import.
 func (row ImportedClient) UnchangedFields(rec iam.Imported) []string {
-	p := partsOfClient(row)
-	if row.Client.Configured() {
-		p.add(string(store.Encode(row.Client.SignIn)))
+	changed := compareClient(row, iam.Client{}, rec).changed
+	unchanged := namesOfUnchanged(importedClientFields, changed)
+
+	isOfSignIn := func(field string) bool {
+		_, found := reflect.TypeFor[iam.SignIn]().FieldByName(field)
+		return found
 	}
-	return fieldsOfClientParts.unchanged(p.marks, rec.Marks)
+	if !slices.ContainsFunc(changed, isOfSignIn) {
+		unchanged = append(unchanged, "sign_in")
+	}
+	return unchanged
 }
 
 // UnchangedFields returns the fields that are as at the last import.
@@ -131,5 +138,12 @@ func (row ImportedGroup) UnchangedFields(rec iam.Imported) []string {
 
 // UnchangedScopeFields returns the fields of a scope that are as at the last import.
 func UnchangedScopeFields(s iam.Scope, rec iam.Imported) []string {
-	return fieldsOfScopeParts.unchanged(partsOfScope(s).marks, rec.Marks)
+	fields := fieldsOfScopeParts.unchanged(partsOfScope(s).marks, rec.Marks)
+	if !hasOldMarks(rec) && rec.Mark("Description") == iam.MarkOfText(s.Description) {
+		fields = append(fields, "description")
+	}
+	if !hasOldMarks(rec) && rec.Mark("Resource") == iam.MarkOfText(s.Resource) {
+		fields = append(fields, "resource")
+	}
+	return fields
 }

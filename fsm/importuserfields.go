@@ -19,8 +19,7 @@ var (
 		"Email", "Verified", "Phone", "PhoneVerified", "Attributes", "Roles", "Groups", "PasswordHash", "LockedUntil",
 	}
 
-	// inEverySource are the fields whose empty value counts even in the first row about a user who exists already.
-	inEverySource = []string{
+	basicUserFields = []string{
 		"Email", "FirstName", "LastName", "DisplayName", "Bio", "Active", "Verified", "Superuser", "Roles",
 	}
 )
@@ -89,12 +88,7 @@ func markUser(rec *iam.Imported, fields []*iam.Field[iam.User], row ImportedUser
 	return markFields(rec, fields, &u, u.LastLogin, u.PasswordChangedAt, u.CreatedAt, u.UpdatedAt)
 }
 
-// userMerge compares a row with the last one about the same user.
-type userMerge struct {
-	fields   []*iam.Field[iam.User]
-	changed  changedFields
-	was, rec iam.Imported // the record before and after this row
-}
+type userMerge = fieldMerge[iam.User]
 
 // compareUser marks the fields of a row. old is zero for a new user.
 func (b *importing) compareUser(row ImportedUser, old iam.User, rec iam.Imported) *userMerge {
@@ -110,13 +104,7 @@ func (b *importing) compareUser(row ImportedUser, old iam.User, rec iam.Imported
 		m.fields = slices.DeleteFunc(slices.Clone(m.fields), isOmitted)
 	}
 
-	if exists && rec.Source == "" {
-		for _, field := range inEverySource {
-			m.was.SetMark(field, iam.Mark{})
-		}
-	}
-
-	m.rec = m.was
+	m.start(exists, basicUserFields)
 	m.changed = markUser(&m.rec, m.fields, row)
 	return m
 }
@@ -130,7 +118,7 @@ func (b *importing) mergedUser(row ImportedUser, old iam.User, m *userMerge) iam
 	} else {
 		b.alignPasswordDate(&old, row, &m.rec)
 		u = old
-		takeFields(&u, &source, importedUserFields, m.changed, hasOwnRule)
+		m.take(&u, &source, hasOwnRule)
 		b.takeAddress(&u, source, m.changed.has("Email"), m.changed.has("Verified"))
 		takePhone(&u, source, m.changed)
 		b.takeAttributes(&u, source, m)
@@ -155,19 +143,6 @@ func (b *importing) mergedUser(row ImportedUser, old iam.User, m *userMerge) iam
 	u.UpdatedAt = cmp.Or(max(u.UpdatedAt, source.UpdatedAt), b.m.At)
 	u.LastLogin = max(u.LastLogin, source.LastLogin)
 	return u
-}
-
-// idsOfChangedNames looks up the roles or groups of a row, if the source has changed them.
-func (m *userMerge) idsOfChangedNames(field string, had []iam.ID, find func() ([]iam.ID, bool)) []iam.ID {
-	if !m.changed.has(field) {
-		return had
-	}
-
-	found, all := find()
-	if !all { // the rest may be there when the row comes again
-		m.rec.SetMark(field, iam.Mark{})
-	}
-	return found
 }
 
 // takePhone is takeAddress for the phone number.

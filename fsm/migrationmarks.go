@@ -65,33 +65,41 @@ func (l oldLayout) partOf(field string) int {
 	return slices.IndexFunc(l, func(fields []string) bool { return slices.Contains(fields, field) })
 }
 
-var emptyUserParts = partsOfUser(ImportedUser{}).marks
-
-// userMark is [iam.Imported.Mark] for a user's record of any age. The field must be a text or a flag of oldUserParts.
-func userMark(rec iam.Imported, field string) iam.Mark {
+func (l oldLayout) mark(rec iam.Imported, field string, empty []byte) iam.Mark {
 	if !hasOldMarks(rec) {
 		return rec.Mark(field)
 	}
 
-	part := oldUserParts.partOf(field)
-	if mark := markAt(rec.Marks, part); mark != markAt(emptyUserParts, part) {
+	part := l.partOf(field)
+	if mark := markAt(rec.Marks, part); mark != markAt(empty, part) {
 		return mark
 	}
 	return iam.NoValue
 }
 
-// setUserMark is the counterpart of userMark. It can give each field of oldUserParts the zero mark.
-func setUserMark(rec *iam.Imported, field string, mark iam.Mark) {
+func (l oldLayout) setMark(rec *iam.Imported, field string, mark iam.Mark, empty []byte) {
 	if !hasOldMarks(*rec) {
 		rec.SetMark(field, mark)
 		return
 	}
 
-	part := oldUserParts.partOf(field)
+	part := l.partOf(field)
 	if mark == iam.NoValue {
-		mark = markAt(emptyUserParts, part)
+		mark = markAt(empty, part)
 	}
 	rec.Marks = withMarksOf(rec.Marks, append(make([]byte, part*markBytes), mark[:]...), part)
+}
+
+var emptyUserParts = partsOfUser(ImportedUser{}).marks
+
+// userMark is [iam.Imported.Mark] for a user's record of any age. The field must be a text or a flag of oldUserParts.
+func userMark(rec iam.Imported, field string) iam.Mark {
+	return oldUserParts.mark(rec, field, emptyUserParts)
+}
+
+// setUserMark is the counterpart of userMark. It can give each field of oldUserParts the zero mark.
+func setUserMark(rec *iam.Imported, field string, mark iam.Mark) {
+	oldUserParts.setMark(rec, field, mark, emptyUserParts)
 }
 
 // markDemandForPassword records that the source demands a new password, and tells whether that is news.
