@@ -47,7 +47,9 @@ func (b *importing) keepsImportedFactor(row ImportedUser, rec iam.Imported) bool
 }
 
 // followAccess completes a merged user. It writes nothing, because the row may still be refused.
-func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, lockChanged, rolesChanged bool, rec *iam.Imported) {
+func (b *importing) followAccess(
+	u *iam.User, old iam.User, row ImportedUser, lockChanged, rolesChanged bool, rec *iam.Imported,
+) {
 	if b.m.Version.Predates(iam.ImportsFollowAccess) {
 		return
 	}

@@ -91,7 +91,7 @@ func (b *importing) mergedClient(row ImportedClient, old iam.Client, m *fieldMer
 	return c
 }
 
-// mixesSignInBadly tells whether settings from both sides are invalid together, or allow a grant that neither side does.
+// mixesSignInBadly tells whether settings from both sides are invalid together, or allow a grant that neither does.
 func mixesSignInBadly(merged, old, source iam.Client) bool {
 	if sameRow(merged.SignIn, old.SignIn) || sameRow(merged.SignIn, source.SignIn) {
 		return false

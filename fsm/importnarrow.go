@@ -45,7 +45,7 @@ func (b *importing) narrowUser(u *iam.User, old iam.User, row ImportedUser, m *u
 		m.rec.SetMark("PasswordHash", m.was.Mark("PasswordHash"))
 	}
 
-	// A verified address that is removed leaves its digest in the flag's mark, until a row is valid or brings an address.
+	// A removed verified address leaves its digest in the flag's mark, until a row is valid or brings an address.
 	switch {
 	case u.Email != "":
 	case old.Email == "":
