@@ -23,17 +23,21 @@ func (b *importing) takeExported(key ImportedKey) {
 	rec.ID = key.ID
 	rec.Marks = nil
 	rec.Given = nil
+	rec.Fields = nil
 
-	switch key.Kind {
-	case iam.ImportUser:
-		rec.Details, rec.Fields, rec.FieldMarks, rec.ExternalIDMark = nil, nil, nil, nil
-		for _, field := range inEverySource {
+	if basic := basicFields[key.Kind]; basic != nil {
+		rec.Details, rec.FieldMarks, rec.ExternalIDMark = nil, nil, nil
+		for _, field := range basic {
 			rec.SetMark(field, iam.Mark{})
 		}
-	case iam.ImportClient: // without this mark, the client would count as disabled by the import
+	}
+
+	if key.Kind == iam.ImportClient { // without this mark, the client would count as disabled by the import
 		c, _ := b.tx.Client(key.ID)
-		rec.Marks = withMarksOf(nil, partsOfClient(ImportedClient{Client: c}).marks, clientActive)
+		rec.SetMark("Active", markOfFlag(c.Active))
 	}
 
 	b.remember(rec)
 }
+
+var basicFields = map[iam.ImportKind][]string{iam.ImportUser: basicUserFields, iam.ImportClient: basicClientFields}

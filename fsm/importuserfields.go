@@ -88,15 +88,15 @@ func markUser(rec *iam.Imported, fields []*iam.Field[iam.User], row ImportedUser
 	return markFields(rec, fields, &u, u.LastLogin, u.PasswordChangedAt, u.CreatedAt, u.UpdatedAt)
 }
 
-type userMerge = fieldMerge[iam.User]
+type userMerge struct{ fieldMerge[iam.User] }
 
 // compareUser marks the fields of a row. old is zero for a new user.
 func (b *importing) compareUser(row ImportedUser, old iam.User, rec iam.Imported) *userMerge {
 	exists := !old.ID.IsZero()
-	m := &userMerge{
+	m := &userMerge{fieldMerge[iam.User]{
 		fields: b.users.fields(row.User.Profile, old.Profile),
 		was:    convertedUserRecord(rec, b.users, row, old.Profile),
-	}
+	}}
 
 	// Only the completed row can enable a user whom an early release disabled for an unreadable row.
 	if exists && len(b.batch.Omitted) > 0 && !rec.Unreadable {
