@@ -9,7 +9,7 @@ import (
 
 // A refused row adds nothing. The import first works out what a valid row would have
 // changed. The functions here then start again from the stored row, and apply only the changes that certainly take
-// access away. Fields that they don't name stay unchanged.
+// access away.
 
 func narrowedRole(r, wanted iam.Role) iam.Role {
 	r.Scopes = commonIDs(r.Scopes, wanted.Scopes)

@@ -24,7 +24,8 @@ const maxAttributeMarks = 512
 
 // MarkOfText returns the mark of a text.
 func MarkOfText(text string) Mark {
-	sum := sha256.Sum256(append(binary.AppendUvarint(nil, uint64(len(text))), text...))
+	var room [128]byte // spares most texts an allocation
+	sum := sha256.Sum256(append(binary.AppendUvarint(room[:0], uint64(len(text))), text...))
 	return Mark(sum[:MarkBytes])
 }
 
