@@ -154,7 +154,7 @@ func TestNarrowAppliesAllThatOnlyNarrows(t *testing.T) {
 
 		narrowed := iam.ClientFields.Narrow(old, next)
 		if left := iam.ClientFields.Compare(&narrowed, &next); left.Lost() && len(next.GrantTypes()) > 0 {
-			t.Fatalf("%s stays %v, and not %v", field, left[0].Value(&narrowed), left[0].Value(&next))
+			t.Fatalf("%s: a loss of %s is not applied", field, left[0].Go)
 		}
 	})
 }

@@ -108,7 +108,7 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 	f.differ("username", !naming.Same(s.Username, here.Username))
 	f.differ("email", !naming.Same(s.Email, here.Email))
 	profile := v.expectedProfile(iam.ProfileChange(s.ProfileChange), here.Profile)
-	for _, field := range profile.Differences(here.Profile) {
+	for _, field := range iam.UserFields.Differences(&iam.User{Profile: profile}, &iam.User{Profile: here.Profile}) {
 		f.differ(field, true)
 	}
 

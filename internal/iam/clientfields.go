@@ -328,7 +328,7 @@ var ClientFields = Fields[Client]{
 			narrowedBy(narrowWorkload),
 	},
 	{
-		Go: "WorkloadBearer", Name: "workload.bearer_token", Needs: guardsClient, By: editable | BySite, Secret: true,
+		Go: "WorkloadBearer", Name: "workload.bearer_token", Needs: guardsClient, By: editable | BySite,
 		Is: plainList(func(c *Client) *[]byte { return &c.WorkloadBearer }),
 	},
 	{
@@ -350,27 +350,27 @@ var ClientFields = Fields[Client]{
 		Is: plain(func(c *Client) *Time { return &c.CacheLeaseSuspendedUntil }),
 	},
 	{
-		Go: "SecretDigest", By: BySource | BySite, Secret: true,
+		Go: "SecretDigest", By: BySource | BySite,
 		Is: secretBytes(func(c *Client) *[]byte { return &c.SecretDigest }).narrowedBy(narrowSecret),
 	},
 	{
-		Go: "SecretHash", By: BySource | BySite, Secret: true,
+		Go: "SecretHash", By: BySource | BySite,
 		Is: credential(func(c *Client) *string { return &c.SecretHash }).narrowedBy(nil),
 	},
 	{
-		Go: "SealedSecret", By: BySource | BySite, Secret: true,
+		Go: "SealedSecret", By: BySource | BySite,
 		Is: plainList(func(c *Client) *[]byte { return &c.SealedSecret }),
 	},
 	{
-		Go: "PreviousSealed", By: BySource | BySite, Secret: true,
+		Go: "PreviousSealed", By: BySource | BySite,
 		Is: plainList(func(c *Client) *[]byte { return &c.PreviousSealed }),
 	},
 	{
-		Go: "PreviousDigest", By: BySource | BySite, Secret: true,
+		Go: "PreviousDigest", By: BySource | BySite,
 		Is: secretBytes(func(c *Client) *[]byte { return &c.PreviousDigest }).narrowedBy(narrowPreviousSecret),
 	},
 	{
-		Go: "PreviousHash", By: BySource | BySite, Secret: true,
+		Go: "PreviousHash", By: BySource | BySite,
 		Is: credential(func(c *Client) *string { return &c.PreviousHash }).narrowedBy(nil),
 	},
 	{
@@ -378,7 +378,7 @@ var ClientFields = Fields[Client]{
 		Is: ordered(IsEndTime, func(c *Client) *Time { return &c.PreviousUntil }, endsGraceSooner),
 	},
 	{
-		Go: "OlderSecrets", By: BySource | BySite, Secret: true,
+		Go: "OlderSecrets", By: BySource | BySite,
 		Is: nested(func(c *Client) *[]OldSecret { return &c.OlderSecrets }).
 			as(IsCredential).
 			losingIf(losesOlderSecret).
@@ -386,7 +386,7 @@ var ClientFields = Fields[Client]{
 	},
 	{Go: "Registrant", By: editable, Is: plain(func(c *Client) *Registrant { return &c.Registrant })},
 	{
-		Go: "ManageDigest", By: editable | BySite, Secret: true,
+		Go: "ManageDigest", By: editable | BySite,
 		Is: secretBytes(func(c *Client) *[]byte { return &c.ManageDigest }),
 	},
 	{Go: "Fed", By: editable, Is: plain(func(c *Client) *bool { return &c.Fed })},

@@ -123,22 +123,9 @@ func (f *Field[R]) Word() string { return strings.TrimPrefix(f.Name, "is_") }
 // TakeAway turns a permission off, or a restriction on.
 func (f *Field[R]) TakeAway(row *R) { f.Is.takeAway(row) }
 
-// Value returns the field's value in a row, to be shown. It is nil for a secret.
-func (f *Field[R]) Value(row *R) any {
-	if f.Secret {
-		return nil
-	}
-	return f.Is.value(row)
-}
-
 // Lost tells whether any field takes access away.
 func (c Comparison[R]) Lost() bool {
 	return slices.ContainsFunc(c, func(d Difference[R]) bool { return d.Lost })
-}
-
-// Gained tells whether any field gives access.
-func (c Comparison[R]) Gained() bool {
-	return slices.ContainsFunc(c, func(d Difference[R]) bool { return d.Gained })
 }
 
 // OnlyNarrows tells whether a change is certain to give no access, and changes no text and no credential.

@@ -73,9 +73,6 @@ func checkAccessors[R any](t *testing.T, table iam.Fields[R]) {
 		if len(c) != 1 || c[0].Go != f.Go || !reflect.DeepEqual(copied, changed) {
 			t.Errorf("the row of %s does not read and write exactly that field", f.Go)
 		}
-		if (f.Value(&changed) == nil) != f.Secret {
-			t.Errorf("%s shows %v", f.Go, f.Value(&changed))
-		}
 	}
 }
 
@@ -83,6 +80,8 @@ func TestEveryFieldHasADirection(t *testing.T) {
 	checkAccessors(t, iam.UserFields)
 	checkAccessors(t, iam.ClientFields)
 }
+
+func valueOf(row any, field string) reflect.Value { return reflect.ValueOf(row).FieldByName(field) }
 
 // checkNarrow wants no gain, apart from the exceptions, and no changed text but those that follow from a loss.
 func checkNarrow[R any](t *testing.T, table iam.Fields[R], exceptions ...string) {
@@ -95,12 +94,12 @@ func checkNarrow[R any](t *testing.T, table iam.Fields[R], exceptions ...string)
 
 		for _, d := range table.Compare(&old, &narrowed) {
 			if (d.Gained || d.Is.Direction == iam.IsText) && !slices.Contains(exceptions, d.Go) {
-				t.Fatalf("%s goes from %v to %v", d.Go, d.Value(&old), d.Value(&narrowed))
+				t.Fatalf("%s goes from %v to %v", d.Go, valueOf(old, d.Go), valueOf(narrowed, d.Go))
 			}
 		}
 		for _, d := range table.Compare(&narrowed, &wanted) {
 			if d.Lost && d.Loss != 0 && d.Go != "Organization" && !slices.Contains(exceptions, d.Go) {
-				t.Fatalf("%s stays %v, and not %v", d.Go, d.Value(&narrowed), d.Value(&wanted))
+				t.Fatalf("%s stays %v, and not %v", d.Go, valueOf(narrowed, d.Go), valueOf(wanted, d.Go))
 			}
 		}
 	}
@@ -138,8 +137,8 @@ func TestCompareTellsLossesFromGains(t *testing.T) {
 		c.change(&next)
 
 		got := iam.UserFields.Compare(&old, &next)
-		if len(got) != 1 || got.Of(c.field).Field == nil || got.Lost() != c.lost || got.Gained() != c.gained {
-			t.Errorf("%s: %d differences, lost %v, gained %v", c.field, len(got), got.Lost(), got.Gained())
+		if len(got) != 1 || got.Of(c.field).Field == nil || got.Lost() != c.lost || got[0].Gained != c.gained {
+			t.Errorf("%s: %d differences, lost %v, gained %v", c.field, len(got), got.Lost(), got.Of(c.field).Gained)
 		}
 	}
 }

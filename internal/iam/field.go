@@ -13,8 +13,6 @@ type Field[R any] struct {
 	// Is and By are required for users and clients: see Compare, Narrow and Protect.
 	Is Meaning[R]
 	By Writer
-	// Secret keeps the value from being shown.
-	Secret bool
 	// Loss is the weight of a loss in this field. Weigh replaces it where the weight depends on other fields.
 	Loss  Loss
 	Weigh func(old, next *R) Loss

@@ -212,26 +212,6 @@ func (p Profile) ExtensionChange() (c ProfileChange) {
 	return c
 }
 
-// Differences names the fields in which two profiles differ.
-func (p *Profile) Differences(other Profile) (fields []string) {
-	differ := func(field string, is bool) {
-		if is {
-			fields = append(fields, field)
-		}
-	}
-
-	theirs := other.Texts(ProfileChange{})
-	for i, text := range p.Texts(ProfileChange{}) {
-		differ(text.Field, *text.Value != *theirs[i].Value)
-	}
-
-	differ("phone", p.Phone != other.Phone)
-	differ("phone_verified", p.PhoneVerified != other.PhoneVerified)
-	differ("locale", p.Locale != other.Locale)
-	differ("attributes", !maps.Equal(p.Attributes, other.Attributes))
-	return fields
-}
-
 // AttributeNames returns the names of the attributes, sorted.
 func (p Profile) AttributeNames() []string { return slices.Sorted(maps.Keys(p.Attributes)) }
 

@@ -97,13 +97,13 @@ var UserFields = Fields[User]{
 	{Go: "MustConfirm", By: editable, Is: restriction(func(u *User) *bool { return &u.MustConfirm })},
 	{Go: "NamesMark", By: editable, Is: plain(func(u *User) *ID { return &u.NamesMark })},
 	{
-		Go: "PasswordHash", By: BySource | BySite, Secret: true,
+		Go: "PasswordHash", By: BySource | BySite,
 		Is: credential(func(u *User) *string { return &u.PasswordHash }).
 			losingIf(hadPassword).
 			narrowedBy(narrowPassword),
 	},
 	{
-		Go: "PreviousHashes", By: BySource | BySite, Secret: true,
+		Go: "PreviousHashes", By: BySource | BySite,
 		Is: plainList(func(u *User) *[]string { return &u.PreviousHashes }),
 	},
 	{Go: "PasswordChangedAt", By: BySource | BySite, Is: plain(func(u *User) *Time { return &u.PasswordChangedAt })},
@@ -133,7 +133,7 @@ var UserFields = Fields[User]{
 	{Go: "LastLogin", By: BySource | BySite, Is: plain(func(u *User) *Time { return &u.LastLogin })},
 	{Go: "Seen", By: BySource | BySite, Is: plain(func(u *User) *Time { return &u.Seen })},
 	{
-		Go: "SignInAddresses", By: BySource | BySite, Secret: true,
+		Go: "SignInAddresses", By: BySource | BySite,
 		Is: plainList(func(u *User) *[]byte { return &u.SignInAddresses }),
 	},
 	{Go: "HeldStreak", By: BySource | BySite, Is: plain(func(u *User) *int64 { return &u.HeldStreak })},
