@@ -76,6 +76,10 @@ func TestFilesStoreTheEndOfABan(t *testing.T) {
 		t.Errorf("the obstacle is %+v", o)
 	}
 
+	answer := a.patchAsDirectory("banned", `{"op":"Replace","path":"active","value":false}`)
+	a.importTextAs("banned", strings.ReplaceAll(banned, "NAME", "banned"))
+	a.expectStatus("banned", "disabled", "after the directory got "+string(answer))
+
 	a.importTextAs("pat", "username,password_hash,password_expires_at\npat,\""+testimport.AnyHash+"\",2096-06-01")
 	a.importTextAs("pat", "username,first_name\npat,Pat")
 	if u := a.user("pat"); u.PasswordExpiresAt.Year() != 2096 || u.MustChangePassword {

@@ -51,6 +51,16 @@ func TestJSONListFindsPeopleWithTheIDsOfAuth0(t *testing.T) {
 func (a *application) setExternalID(username string) {
 	a.Helper()
 
+	answer := a.patchAsDirectory(username, `{"op":"Replace","path":"externalId","value":"from-entra"}`)
+	if got := a.user(username).ExternalID; got != "from-entra" {
+		a.Fatalf("the external ID is %q after the answer %s", got, answer)
+	}
+}
+
+// patchAsDirectory registers a directory, and sends one operation of SCIM.
+func (a *application) patchAsDirectory(username, operation string) (answer []byte) {
+	a.Helper()
+
 	directory := api.CreateClientRequest{ClientID: "entra", Name: "Entra", Scopes: []string{"admin:users", "admin:roles"}}
 	made, err := a.node.Operator().CreateClient(a.Context(), directory)
 	a.check(err)
@@ -59,8 +69,7 @@ func (a *application) setExternalID(username string) {
 	token, err := a.node.Client().ServiceToken(a.Context(), login)
 	a.check(err)
 
-	const patch = `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
-		"Operations":[{"op":"Replace","path":"externalId","value":"from-entra"}]}`
+	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operation + `]}`
 	url := "http://" + a.node.Config().HTTP + "/scim/v2/Users/" + a.user(username).ID
 	request, err := http.NewRequestWithContext(a.Context(), http.MethodPatch, url, strings.NewReader(patch))
 	a.check(err)
@@ -71,10 +80,9 @@ func (a *application) setExternalID(username string) {
 	a.check(err)
 	defer response.Body.Close()
 
-	if got := a.user(username).ExternalID; got != "from-entra" {
-		answer, _ := io.ReadAll(response.Body)
-		a.Fatalf("the external ID is %q after the answer %s", got, answer)
-	}
+	answer, err = io.ReadAll(response.Body)
+	a.check(err)
+	return answer
 }
 
 func TestVerifyNamesUsersWithMoreAccess(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -189,6 +190,34 @@ func TestRestoreKnowsEveryLoss(t *testing.T) {
 	for _, field := range iam.UserFields {
 		if field.Loss != 0 && field.Undone == "" && !slices.Contains(comparedByHand, field.Go) {
 			t.Errorf("the row of %s needs a kind in Undone", field.Go)
+		}
+	}
+}
+
+func TestLongerBansAreListedAndPassedTimesAreNot(t *testing.T) {
+	end := iam.Now().Add(time.Hour)
+	ada := iam.User{ID: iam.NewID(), Username: "ada", PasswordHash: "hash", DisabledUntil: end, PasswordExpiresAt: 1}
+	chosen := func(tx *store.Tx) { tx.PutUser(ada) }
+
+	longer, forGood := ada, ada
+	longer.DisabledUntil, forGood.DisabledUntil = end.Add(time.Hour), 0
+
+	for _, c := range []struct {
+		later iam.User
+		want  int
+	}{{longer, 1}, {forGood, 1}, {ada.WithPassedTimes(end), 0}} {
+		later := func(tx *store.Tx) {
+			tx.Meta.Time = max(tx.Meta.Time, end)
+			tx.PutUser(c.later)
+		}
+
+		comparison := Compare(stateWith(t, chosen))
+		check(t, comparison.AddState(stateWith(t, chosen, later), false))
+		changes, err := comparison.Changes()
+		check(t, err)
+
+		if len(changes) != c.want || (c.want == 1 && changes[0].Kind != iam.UndoneDisabling) {
+			t.Errorf("after %+v: got %+v", c.later, changes)
 		}
 	}
 }
