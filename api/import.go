@@ -299,6 +299,8 @@ type ImportResponse struct {
 	// How many users in `lookup` each import has created, by its name. A user matches by ID, or by username together with email address or
 	// password hash.
 	Matches map[string]int `json:"matches,omitempty"`
+	// With `partial`: another file's import that has a user with the username of a row, although nothing shows that they are one person.
+	EarlierImport string `json:"earlier_import,omitempty"`
 	// The IDs of the users whom you must send again after all other rows; see `may_postpone`.
 	Postponed []string `json:"postponed,omitempty"`
 	// One note for each row that Keystone refused, or had to adjust during the import.

@@ -27,9 +27,9 @@ const (
 )
 
 // ImportPartial marks an import as partial: it has only some of the users or fields, and Keystone keeps all data that it does not mention.
-// A partial import updates only the users and clients that it created itself, even if others have matching IDs. It does not change an
-// existing role or group that has the same name as an imported one (ignoring case). Imported users get the default role in addition to
-// their own roles.
+// A partial import updates only the users and clients that it created itself, even if others have matching IDs. But all imports whose
+// names begin with "file-" share their users. It does not change an existing role or group that has the same name as an imported one
+// (ignoring case). Imported users get the default role in addition to their own roles.
 type ImportPartial struct {
 	// The user fields that are present in the imported data, such as `email` or `attributes.NAME`. All other fields keep their values.
 	Fields []string `json:"fields"`
@@ -67,8 +67,8 @@ type ImportFileRequest struct {
 	FileName string `json:"file_name"` // The name of the file, such as people.csv. The format is detected from the content.
 	Content  []byte `json:"content"`   // The bytes of the file, in Base64. The file can have at most 16 MiB and 100,000 rows.
 	DryRun   bool   `json:"dry_run,omitempty"`
-	// The name of the import. By default, the file continues the earlier import that has most of its people. Otherwise the name is derived
-	// from the field `file_name`. A Keycloak realm's default is the realm's name.
+	// The name of the import. By default, it is named after the field `file_name`. But if most of its people come from other imports, it
+	// continues the one that has the most. A Keycloak realm's default is the realm's name.
 	Name string `json:"name,omitempty"`
 	// What to do with a row whose name is already in use. "skip" (the default) leaves the row out. "rename" imports the row under another
 	// name. "fail" refuses the whole file.
@@ -108,8 +108,8 @@ type ImportFileReport struct {
 	// Whether this run continued an earlier, unfinished import of the file. This report does not count the rows that were imported earlier.
 	Resumed  bool `json:"resumed"`
 	Finished bool `json:"finished"`
-	// The name of an earlier import that has some of the file's people, but not most of them. To update these people, repeat the request
-	// with this name in the field `name`.
+	// The name of an earlier import that has the username of a refused row. If they are the same person, repeat the request with this name
+	// in the field `name`.
 	EarlierImport string `json:"earlier_import,omitempty"`
 	// How many people of the import still had access, but have no row in this file. A resumed run doesn't count them.
 	Missing int `json:"missing,omitzero"`

@@ -132,6 +132,10 @@ func (b *importing) apiKey(row iam.APIKey) {
 	}
 
 	b.remember(iam.Imported{Kind: iam.ImportAPIKey, ID: id, Here: k.ID})
+	if !known && k.ExpiresAt != row.ExpiresAt {
+		b.note("expires_at", fmt.Sprintf("is missing or too late, so the key ends in %d days", iam.MaxAPIKeyDays))
+	}
+
 	b.noteScopesOfKey(k)
 	b.done(iam.ImportAPIKey, id, b.putAPIKey(old, k, known))
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -30,6 +31,8 @@ type ImportBatch struct {
 	Clients  []ImportedClient    `cbor:"10,keyasint,omitempty"`
 	Sessions []iam.LegacySession `cbor:"11,keyasint,omitempty"`
 	Deleted  []ImportedKey       `cbor:"12,keyasint,omitempty"`
+	// Unchanged is the number of rows that SkipUnchanged has taken out.
+	Unchanged int `cbor:"1491,keyasint,omitempty" since:"12"`
 	// KeepRates keeps the local rate limits of existing clients, and gives new clients none.
 	KeepRates bool `cbor:"13,keyasint,omitempty"`
 	// Groups are imported after the roles, in the given order.
@@ -120,6 +123,8 @@ type ImportedUser struct {
 	OffboardedAt iam.Time `cbor:"830,keyasint,omitempty"`
 	// LeavesFactor says that the user has a second factor at the source, but that the row brings none.
 	LeavesFactor bool `cbor:"833,keyasint,omitempty"`
+	// TakenOver says that the user comes from the import of another file, and now belongs to this one.
+	TakenOver bool `cbor:"1491,keyasint,omitempty" since:"12"`
 	// Refused says that the proposer has refused the row, and counted it. The row only takes access away.
 	Refused bool `cbor:"970,keyasint,omitempty"`
 	// Suspended says that the source has suspended the user.
@@ -211,11 +216,7 @@ func DryRun(s *store.Store, now iam.Time, c *ImportBatch) (out ImportOutcome, er
 	tried.Rehearsal = true
 	err = s.DryRun(func(tx *store.Tx) error {
 		before := c.readAccess(&tx.Reader, now)
-		value, err := tried.applyWithMoves(tx, Meta{
-			Index:   tx.Meta.Index + 1,
-			At:      max(now, tx.Meta.Time),
-			Version: iam.CommandVersion(max(1, tx.Meta.Needs)),
-		})
+		value, err := tried.applyWithMoves(tx, metaOfTrial(tx, now))
 		if err == nil {
 			out = value.(ImportOutcome)
 			out.Changes = before.changes(&tx.Reader, now)
@@ -227,6 +228,27 @@ func DryRun(s *store.Store, now iam.Time, c *ImportBatch) (out ImportOutcome, er
 		return err
 	})
 	return out, err
+}
+
+func metaOfTrial(tx *store.Tx, now iam.Time) Meta {
+	return Meta{Index: tx.Meta.Index + 1, At: max(now, tx.Meta.Time), Version: iam.CommandVersion(max(1, tx.Meta.Needs))}
+}
+
+func (c *ImportBatch) begin(tx *store.Tx, m Meta) *importing {
+	return &importing{
+		batch:          c,
+		users:          c.sourceOfUsers(),
+		tx:             tx,
+		m:              m,
+		begun:          tx.Changed(),
+		out:            ImportOutcome{Unchanged: c.Unchanged},
+		auditBegun:     tx.Meta.AuditSequence,
+		roles:          map[string]iam.ID{},
+		scopes:         map[string]iam.ID{},
+		defaultRoles:   defaultRoleCache{},
+		administrative: map[iam.ID]bool{},
+		records:        ImportRecords{Reader: &tx.Reader, Source: c.Source},
+	}
 }
 
 func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
@@ -247,20 +269,7 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 		tx.InBulk()
 	}
 
-	b := &importing{
-		batch:          c,
-		users:          c.sourceOfUsers(),
-		tx:             tx,
-		m:              m,
-		begun:          tx.Changed(),
-		auditBegun:     tx.Meta.AuditSequence,
-		roles:          map[string]iam.ID{},
-		scopes:         map[string]iam.ID{},
-		defaultRoles:   defaultRoleCache{},
-		administrative: map[iam.ID]bool{},
-		records:        ImportRecords{Reader: &tx.Reader, Source: c.Source},
-	}
-
+	b := c.begin(tx, m)
 	take := b.take
 	if c.OnConflict == iam.ConflictFail { // a row may conflict with another row of this batch
 		take = func() error { return tx.Attempt(b.take) }
@@ -295,7 +304,7 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 // bulkRows is the batch size that suggests a bulk import. Smaller batches are incremental updates.
 const bulkRows = 32
 
-func (c *ImportBatch) isBulk() bool { return c.rows() >= bulkRows }
+func (c *ImportBatch) isBulk() bool { return c.rows()+c.Unchanged >= bulkRows }
 
 // importing is the state of one ImportBatch while it is being applied.
 type importing struct {
@@ -469,7 +478,7 @@ func (b *importing) refuseByRule(kind iam.ImportKind, id iam.ID, rule iam.Rule, 
 // known returns the record that an earlier import from this source has stored about a row.
 func (b *importing) known(kind iam.ImportKind, id iam.ID) (rec iam.Imported, known bool) {
 	rec, known = b.tx.Imported(kind, id)
-	if !known || rec.Source != b.batch.Source {
+	if !known || !MayUpdate(&b.tx.Reader, b.batch.Source, rec) {
 		return iam.Imported{}, false // new, or from another import
 	}
 	return rec, true
@@ -477,7 +486,7 @@ func (b *importing) known(kind iam.ImportKind, id iam.ID) (rec iam.Imported, kno
 
 // remember stores the record that known returns.
 func (b *importing) remember(rec iam.Imported) {
-	rec.Source = b.batch.Source
+	rec.Source = cmp.Or(rec.Source, b.batch.Source)
 	b.tx.PutImported(rec)
 }
 

@@ -358,6 +358,7 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 		p.Sessions = append(p.Sessions, c.Sessions[i])
 	}
 
+	parts[0].Unchanged = c.Unchanged
 	parts[0].StrictFactors = c.StrictFactors
 	parts[0].Sync = c.Sync
 	parts[0].ConfirmedCopy = c.ConfirmedCopy

@@ -12,6 +12,10 @@ import (
 
 // WasDeletedHere tells whether a source has imported a row that no longer exists.
 func WasDeletedHere(r *store.Reader, source string, key ImportedKey) bool {
+	if key.Kind == iam.ImportUser && r.HasUser(key.ID) { // which spares decoding the record
+		return false
+	}
+
 	rec, known := r.Imported(key.Kind, key.ID)
 	return known && rec.Source == source && !rowExists(r, ImportedKey{key.Kind, rec.Local()})
 }

@@ -20,6 +20,8 @@ type NamedOrganization struct {
 	Key string `cbor:"4,keyasint,omitempty"`
 	// KeyMayBeTitle says that the source has no titles beside its keys.
 	KeyMayBeTitle bool `cbor:"5,keyasint,omitempty"`
+	// Spelling is for iam.Organization.ImportKey.
+	Spelling string `cbor:"6,keyasint,omitempty" since:"12"`
 }
 
 // MaxNameFromTitle leaves room for the suffix that keeps two organizations apart.
@@ -37,6 +39,7 @@ func (n *NamedOrganization) check() error {
 	return cmp.Or(
 		iam.CheckText("organization", n.Key, 100),
 		iam.CheckText("organization", n.Name, 100),
+		iam.CheckText("organization", n.Spelling, 100),
 		iam.CheckText("organization", n.Title, iam.MaxOrganizationTitle),
 	)
 }
@@ -46,7 +49,7 @@ func (n NamedOrganization) IsNone() bool { return n.ID.IsZero() }
 
 // newOrganization returns the organization to create if there is no match.
 func (n NamedOrganization) newOrganization(r *store.Reader) iam.Organization {
-	o := iam.Organization{ID: n.ID, Name: n.Name, Title: n.Title}
+	o := iam.Organization{ID: n.ID, Name: n.Name, Title: n.Title, ImportKey: n.Spelling}
 	if _, taken := r.OrganizationByName(o.Name); taken || iam.CheckOrganizationName(o.Name) != nil {
 		o.Name = strings.TrimPrefix(o.Name+"-"+suffixes(o.ID)[0], "-")
 	}
@@ -105,8 +108,7 @@ func (f *OrganizationFinder) isOnlyNamesake(o iam.Organization, n *NamedOrganiza
 
 	_, hasOwn := f.Reader.Organization(n.ID)
 	if !n.KeyMayBeTitle { // an import names an organization after its title, which may be another's key
-		isImported := o.ID[6]>>4 == n.ID[6]>>4 // only derived IDs have this version of UUID
-		isOther := hasOwn || (isImported && iam.Fold(o.Title) != iam.Fold(n.Title))
+		isOther := hasOwn || (o.ID.IsDerived() && iam.Fold(o.Title) != iam.Fold(n.Title))
 		return isOther && f.Reader.CommandVersion().Has(iam.SixImportRules)
 	}
 	return hasOwn || o.ID == ImportedOrganizationID(o.Title)

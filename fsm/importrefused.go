@@ -58,6 +58,9 @@ func (p *columnGroups) withoutAdditions(part int, wanted, had []iam.ID) (kept []
 // takeUserRow imports a user, or the rest of a row that the proposer has refused. A refused row waits until after the
 // others, so that it takes no other user's address.
 func (b *importing) takeUserRow(row ImportedUser, last bool) (waits bool, err error) {
+	if row.TakenOver {
+		b.takeOverUser(row.User.ID)
+	}
 	if !row.Refused {
 		return b.user(b.withOwnGroups(row), last)
 	}

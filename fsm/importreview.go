@@ -18,7 +18,7 @@ func (c *ImportBatch) SignInObstacles(r *store.Reader, now iam.Time) map[iam.ID]
 	all := make(map[iam.ID]access.Decision, len(c.Users))
 	add := func(id iam.ID) {
 		rec, _ := r.Imported(iam.ImportUser, id)
-		if u, exists := r.User(id); exists && rec.Source == c.Source {
+		if u, exists := r.User(id); exists && MayUpdate(r, c.Source, rec) {
 			all[id] = access.SignInObstacle(r, u, now)
 		}
 	}

@@ -17,7 +17,8 @@ func (c *ImportBatch) suspends(r *store.Reader, account BlockedAccount) bool {
 	u, exists := r.User(account.ID)
 	rec, _ := r.Imported(iam.ImportUser, account.ID)
 	isNewDoubt := !rec.Suspended || (c.RowsMissing && rec.SuspendedWithRow)
-	return rec.Source == c.Source && isNewDoubt && !rec.Unreadable && (u.IsOrWillBeActive() || (exists && c.SuspendDisabled)) && !u.Fed
+	hasAccess := u.IsOrWillBeActive() || (exists && c.SuspendDisabled)
+	return MayUpdate(r, c.Source, rec) && isNewDoubt && !rec.Unreadable && hasAccess && !u.Fed
 }
 
 // ApplyBrake keeps the batch from suspending anybody if the import would exceed its limit. Whatever the rows say explicitly still applies.
@@ -243,7 +244,7 @@ func (c *ImportBatch) RefuseInvalid(r *store.Reader) []ImportNote {
 		}
 		settled[key] = true
 		rec, known := r.Imported(key.Kind, key.ID)
-		return known && rec.Source == c.Source
+		return known && MayUpdate(r, c.Source, rec)
 	}
 	for _, row := range users {
 		key := ImportedKey{iam.ImportUser, row.User.ID}

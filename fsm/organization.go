@@ -61,6 +61,7 @@ func putOrganization(tx *store.Tx, m Meta, o iam.Organization, roles []iam.ID) (
 	o.Admins = iam.SortedIDs(o.Admins)
 	o.CreatedAt, o.UpdatedAt, o.Version = cmp.Or(old.CreatedAt, m.At), m.At, m.Index
 	o.SignOut = old.SignOut
+	o.ImportKey = cmp.Or(old.ImportKey, o.ImportKey)
 	if err := checkOrganization(tx, old, o); err != nil {
 		return o, err
 	}

@@ -316,6 +316,7 @@ func removeUser(tx *store.Tx, m Meta, u iam.User) error {
 	tx.DeleteTicket(iam.EmailCode, u.ID)
 	tx.DeleteTicket(iam.SMSCode, u.ID)
 	keepBlockOfDeleted(tx, m, u)
+	keepDeletedUserAway(tx, m, u)
 	tx.DeleteUser(u.ID)
 	return nil
 }

@@ -200,11 +200,11 @@ func (b *importing) disableRefusedUser(row ImportedUser) {
 		return
 	}
 
-	rec, known := b.tx.Imported(iam.ImportUser, row.User.ID)
+	rec, known := b.known(iam.ImportUser, row.User.ID)
 	old, _ := b.tx.User(row.User.ID)
 	outlastsBan := row.User.DisabledUntil == 0 && rec.Mark("DisabledUntil") != iam.NoValue
 	isNews := outlastsBan || (old.Active && !WasDisabledAtSource(rec))
-	if !known || rec.Source != b.batch.Source || !isNews {
+	if !known || !isNews {
 		return
 	}
 

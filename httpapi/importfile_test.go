@@ -140,7 +140,7 @@ func TestImportFileTakesNothingAway(t *testing.T) {
 		t.Errorf("an empty cell leaves ada in %v", groups)
 	}
 
-	other := fileOf("other.csv", "id,username\n1,newcomer\n2,rene\n"+ada.ID+",mallory\n4,pl\u200bain\n5,\u0430da\n")
+	other := fileOf("other.csv", "id,username\n1,newcomer\n2,rene\n"+s.imported("root").ID+",mallory\n4,pl\u200bain\n5,\u0430da\n")
 	other.OnConflict = api.ConflictFail
 	s.run([]scenario{
 		{"all or nothing", uploadOf(t, other).as(admin), 422, []string{"line 3: username"}, nil},
@@ -233,7 +233,7 @@ func TestImportFileCountsRefusals(t *testing.T) {
 	if state := get[api.ImportState](s, fetch("/admin/imports/"+report.Source).as(s.admin.AccessToken)); state.Created != 1 || state.Refused != 2 {
 		t.Errorf("the state is %+v", state)
 	}
-	if again := s.upload(fileOf("People (1).csv", text), "user +0 ~0 =0 !3"); again.EarlierImport != "people" || report.EarlierImport != "" {
+	if again := s.upload(fileOf("People (1).csv", strings.Replace(text, "zoe@", "other@", 1)), "user +0 ~0 =0 !3"); again.EarlierImport != "people" || report.EarlierImport != "" {
 		t.Errorf("the earlier imports are %q and %q", report.EarlierImport, again.EarlierImport)
 	}
 }

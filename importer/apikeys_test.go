@@ -143,6 +143,9 @@ func TestKeysOfDjangoRESTFramework(t *testing.T) {
 	if counts.Created != 3 || counts.Refused != 0 || !strings.Contains(report, "730 days") || !strings.Contains(report, "key of cy") {
 		t.Fatalf("the import: %s", report)
 	}
+	if _, again := a.importKeys(); strings.Contains(again, "730 days") {
+		t.Errorf("the next import repeats the note: %s", again)
+	}
 	for _, name := range []string{"ann", "bob", "cy", "di"} {
 		if strings.Contains(report, oldKey(name)) || strings.Contains(report, hashOfKey(name)) {
 			t.Errorf("the report has a key or its hash: %s", report)

@@ -37,12 +37,16 @@ func ImportFile(ctx context.Context, file *importfile.File, o Options, note func
 		}
 	}
 
-	report, err := file.Import(ctx, fileSender{&Sender{Options: o, Waits: min(o.Patience, FirstResponseWait)}}, run)
+	sender := &Sender{Options: o, Waits: min(o.Patience, FirstResponseWait)}
+	report, err := file.Import(ctx, fileSender{sender, map[string]bool{}}, run)
 	return report, stopped(ctx, err)
 }
 
 // fileSender is a sender whose batches bring their own cursors.
-type fileSender struct{ *Sender }
+type fileSender struct {
+	*Sender
+	refused map[string]bool // see countRefusedPeople
+}
 
 func (s fileSender) Cursor(ctx context.Context, source string) (string, error) {
 	s.Options.Name = source
@@ -78,7 +82,18 @@ func (s fileSender) Import(ctx context.Context, r api.ImportRequest) (api.Import
 	if r.CountSignIns {
 		isPostponed := func(u api.ImportUser) bool { return slices.Contains(answer.Postponed, u.ID) }
 		users := slices.DeleteFunc(r.Users, isPostponed)
-		s.Options.FileOutcome.addBatch(len(users)+r.Partial.Refused, users, answer)
+		s.Options.FileOutcome.addBatch(len(users)+s.countRefusedPeople(r), users, answer)
 	}
 	return answer, nil
+}
+
+// countRefusedPeople counts a person only once, even if they have several rows.
+func (s fileSender) countRefusedPeople(r api.ImportRequest) (people int) {
+	for _, u := range slices.Concat(r.RefusedUsers, r.Partial.Lookup) {
+		if u.Username == "" || !s.refused[u.ID] {
+			people++
+		}
+		s.refused[u.ID] = true
+	}
+	return people
 }

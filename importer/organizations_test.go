@@ -147,6 +147,14 @@ func (a *application) importChosen(text string, isDryRun bool) importer.Outcome 
 	return outcome
 }
 
+func TestPersonInTwoRowsCountsOnce(t *testing.T) {
+	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+
+	if o := a.importChosen("username,organization\nann,acme\nann,bolt\nbob,acme\nbob,acme", false); o.Users != 2 {
+		t.Errorf("the outcome is %+v", o)
+	}
+}
+
 func TestColumnOfAnEarlierImportMovesNobodyByAccident(t *testing.T) {
 	const header = "username,Organization\n"
 
@@ -393,8 +401,11 @@ func TestDatabaseRowsInDoubtLeaveAPersonInTheirOrganization(t *testing.T) {
 
 	for _, seats := range []string{"(1, 'bolt'), (1, 'acme'), (2, 'aB3x')", "(1, 'Ab3X'), (2, 'aB3x')", "(1, '-'), (2, 'a;b')"} {
 		testimport.Execute(t, a.url, "DELETE FROM seats; INSERT INTO seats VALUES "+seats)
-		_, err := a.open().Import(t.Context(), testimport.Options(t, a.node))
+		report, err := a.open().Import(t.Context(), testimport.Options(t, a.node))
 		a.check(err)
+		if report.Outcome.Users != 2 {
+			t.Errorf("with the seats %s, the outcome is %+v", seats, report.Outcome)
+		}
 
 		a.expectPlace("ann", "acme true [org/acme]")
 		a.expectPlace("bob", "ab3x true [org/ab3x]")

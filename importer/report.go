@@ -127,7 +127,7 @@ func (r *Report) add(b *source.Batch, answer api.ImportResponse) {
 	r.Outcome.addChanges(answer)
 
 	if b.Kind == schema.Users.Kind {
-		r.Outcome.addBatch(b.Rows-b.Gone, b.Request.Users, answer)
+		r.Outcome.addBatch(b.Rows-b.Gone-b.Repeats, b.Request.Users, answer)
 	}
 
 	for i := range b.Request.Users {

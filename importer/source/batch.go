@@ -17,10 +17,12 @@ type Batch struct {
 	Rows    int               // rows that were read for the batch
 	Refused int               // rows that cannot be represented
 	Gone    int               // rows that a column of the source marks as deleted
+	Repeats int               // rows with the ID of the row before, as for a person in two seats
 	Notes   []api.ImportNote
 	Size    int
 	Keys    map[string]RowKey // source keys, by kind and cluster ID; nil unless needed
 
+	lastID    string
 	keyLabels map[RowID]string // a request names the owner of an API key only by ID
 }
 
@@ -40,6 +42,11 @@ func (b *Batch) Add(r *Row, size int, twins map[string]string) {
 		b.Request.Deleted = append(b.Request.Deleted, api.ImportDeleted{Kind: b.Kind, ID: r.Table.ClusterID(id)})
 		return
 	}
+
+	if named && id == b.lastID {
+		b.Repeats++
+	}
+	b.lastID = id
 
 	rule := ""
 	if twins[id] != "" && r.Reason == "" {

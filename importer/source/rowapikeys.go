@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"time"
 	"unicode"
 
 	"github.com/jackc/pgx/v5"
@@ -40,9 +39,6 @@ func (r *Row) APIKey() api.ImportAPIKey {
 	}
 
 	k.ExpiresAt, _ = readTime(value("expires_at")) // the query has checked it
-	if k.ExpiresAt.IsZero() || time.Until(k.ExpiresAt).Hours() > 24*iam.MaxAPIKeyDays {
-		r.keep("expires_at", fmt.Sprintf("is missing or too late, so the key ends %d days after its first import", iam.MaxAPIKeyDays))
-	}
 	return k
 }
 

@@ -73,6 +73,9 @@ func (id *ID) UnmarshalText(text []byte) error {
 	return nil
 }
 
+// IsDerived tells whether an ID has the version of UUID that DerivedID gives.
+func (id ID) IsDerived() bool { return id[6]>>4 == 8 }
+
 // DerivedID is the id of something that has another key than a UUID where it comes from. The same words always give the same
 // id (UUID version 8, RFC 9562 §5.8).
 func DerivedID(words ...string) ID {

@@ -51,6 +51,13 @@ func (k ImportKind) String() string {
 	return strconv.Itoa(int(k))
 }
 
+// FileSourcePrefix begins the name of each import of a file. It keeps files apart from databases, whose sync deletes
+// what their source no longer has.
+const FileSourcePrefix = "file-"
+
+// IsFileSource tells whether an import's name is that of a file.
+func IsFileSource(source string) bool { return strings.HasPrefix(source, FileSourcePrefix) }
+
 // Import records the progress of an import from another system. It is written together with the rows that it counts, so
 // the two agree even after a crash.
 type Import struct {

@@ -18,6 +18,9 @@ type Organization struct {
 	Admins   []ID   `cbor:"5,keyasint,omitempty"` // some of its accounts, sorted
 	Disabled bool   `cbor:"6,keyasint,omitempty"`
 
+	// ImportKey is the key for which an import has created the organization, as it was spelled.
+	ImportKey string `cbor:"1491,keyasint,omitempty" since:"12"`
+
 	CreatedAt Time   `cbor:"7,keyasint"`
 	UpdatedAt Time   `cbor:"8,keyasint"`
 	Version   uint64 `cbor:"9,keyasint"` // log index of the last change
@@ -79,6 +82,7 @@ var OrganizationFields = Fields[Organization]{
 	{Go: "UpdatedAt"},
 	{Go: "Version"},
 	{Go: "SignOut"},
+	{Go: "ImportKey"},
 	{Go: "Fed"},
 }
 

@@ -42,11 +42,20 @@ func (s *Service) Import(ctx context.Context, t Target, batch *fsm.ImportBatch, 
 		return out, 0, err
 	}
 
+	obstacles := map[iam.ID]access.Decision{}
+	if !dryRun {
+		if obstacles, err = batch.SkipUnchanged(s.State.Store, s.Login.Now()); err != nil {
+			return out, 0, err
+		}
+	}
+
 	out, index, err = s.importPart(ctx, t.Origin, batch, dryRun)
 	if refused := new(iam.Error); errors.As(err, &refused) && refused.Code == iam.PayloadTooLarge {
 		out, index, err = s.importParts(ctx, t.Origin, batch, dryRun)
 	}
 
+	maps.Copy(obstacles, out.Obstacles)
+	out.Obstacles = obstacles
 	out.Refused += batch.Refused
 	out.Unchanged += len(skipped)
 	out.Notes = slices.Concat(skipped, notes, out.Notes)

@@ -5,16 +5,15 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// This file finds the earlier import that a file continues.
+// This file finds the earlier import that a file continues. That decides only which import gets the newcomers, and
+// whose people can be missing. Each row finds its own person, in any import of a file.
 
 // sampledUsers is how many people of a file are compared with the cluster's.
 const sampledUsers = 500
@@ -71,40 +70,29 @@ func (f *parsedFile) lookUpSample(ctx context.Context, to Cluster, detectedOrgan
 	return answer.Matches, err
 }
 
-// recognize gives the file the name of the import that has most of its people. The operator's name, or a realm's, stays.
+// recognize gives a file of mostly known people the name of the import that has the most of them. The operator's name
+// stays, and so does a realm's, or one whose import has any of the people.
 func (f *parsedFile) recognize(ctx context.Context, to Cluster) error {
 	if f.o.Name != "" || f.format == api.FormatKeycloak {
 		return nil
 	}
 
 	matches, err := f.lookUpSample(ctx, to, false)
-	maps.DeleteFunc(matches, func(source string, _ int) bool { return !strings.HasPrefix(source, sourcePrefix) })
-	if err != nil || len(matches) == 0 {
-		return err
-	}
 
-	sources := slices.SortedFunc(maps.Keys(matches), func(a, b string) int {
-		return cmp.Or(matches[b]-matches[a], strings.Compare(a, b))
-	})
-
-	known := 0
-	for _, people := range matches {
-		known += people
-	}
-
-	switch best, half := sources[0], len(f.sample.chosen())/2; {
-	case matches[best] > half:
-		f.isRecognized = f.isRecognized || best != f.source
-		f.source = best
-	case matches[f.source] > 0:
-	case known > half:
-		return &Error{
-			Option: "name",
-			Reason: fmt.Sprintf("the people in this file come from several earlier imports (%s), so nothing was imported. "+
-				"Name the import that the file continues", strings.Join(sources[:min(len(sources), 5)], ", ")),
+	best, known := "", 0
+	for _, source := range slices.Sorted(maps.Keys(matches)) {
+		if !iam.IsFileSource(source) {
+			continue
 		}
-	default:
-		f.similarImport = strings.TrimPrefix(best, sourcePrefix)
+
+		known += matches[source]
+		if matches[source] > matches[best] {
+			best = source
+		}
 	}
-	return nil
+
+	if matches[f.source] == 0 && 2*known > len(f.sample.chosen()) {
+		f.source, f.isRecognized = best, true
+	}
+	return err
 }

@@ -76,10 +76,8 @@ type parsedFile struct {
 	statusColumns []string
 	// detectedOrganization is for api.ImportPartial.
 	detectedOrganization bool
-	// isRecognized says that source is the name of an import that has most of the file's people, and not the file's own.
+	// isRecognized says that source is the import that has the most of the file's people, not the file's own name.
 	isRecognized bool
-	// similarImport is for api.ImportFileReport.EarlierImport.
-	similarImport string
 	survey
 }
 
@@ -278,8 +276,7 @@ func (f *parsedFile) detectFormat() error {
 	return checkChosenStatus(f.format, f.o.Columns)
 }
 
-// sourcePrefix keeps files apart from databases, whose sync deletes what their source no longer has.
-const sourcePrefix = "file-"
+const sourcePrefix = iam.FileSourcePrefix
 
 var sourceForm = regexp.MustCompile(fmt.Sprintf(`^[A-Za-z0-9._-]{1,%d}$`, iam.MaxSourceName-len(sourcePrefix)))
 

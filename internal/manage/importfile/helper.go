@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"runtime/debug"
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
@@ -129,6 +130,8 @@ func (f *File) readBlock(offset int64) ([]byte, error) {
 }
 
 func helperFunctions(peer *confined.Peer) confined.Functions {
+	debug.SetGCPercent(400) // nearly all that a parser allocates is garbage, and the memory limit still holds
+
 	parent := &parentProcess{peer: peer}
 	var file *parsedFile
 	return confined.Functions{

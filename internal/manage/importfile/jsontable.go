@@ -285,8 +285,31 @@ func (t *jsonTable) readStructured(r *row, object jsonObject) {
 	slices.Sort(names)
 	for _, name := range names {
 		if v := object[name]; !r.readAuth0Nested(name, v, t.chosen) && !isBlank(v) {
-			r.leave("values of " + name)
+			t.leaveObject(r, name, v)
 			r.readNestedStatus(name, v, t.chosen)
+		}
+	}
+}
+
+// leaveObject reports an object as left behind. If some of its fields are read, it reports only the others.
+func (t *jsonTable) leaveObject(r *row, path string, v jsontext.Value) {
+	isPartlyRead := false
+	for i, read := range t.nested {
+		if t.columns[i].field != "" && sameHeader(read, path) {
+			return
+		}
+		isPartlyRead = isPartlyRead || strings.HasPrefix(iam.Fold(read), iam.Fold(path)+".")
+	}
+
+	if !isPartlyRead {
+		r.leave("values of " + path)
+		return
+	}
+
+	fields := new(row).fieldsOf(v)
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if !isBlank(fields[name]) {
+			t.leaveObject(r, path+"."+name, fields[name])
 		}
 	}
 }

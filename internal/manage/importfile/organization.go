@@ -58,6 +58,34 @@ func (r *row) organization() string {
 	return *r.user.Organization
 }
 
+// organizationName returns a text that two rows share if their new organizations would get the same name.
+func (r *row) organizationName() string {
+	if title := r.user.OrganizationTitle; title != nil && *title != "" {
+		return plainHeader(*title)
+	}
+	return plainHeader(r.organization())
+}
+
+// organizationRank orders the keys with one title. A key that stands alone comes last, because it may be that title.
+func (r *row) organizationRank() string {
+	if r.user.OrganizationTitle == nil {
+		return "2" + r.organization()
+	}
+	return "1" + r.organization()
+}
+
+// waitsForName holds a row back until the lowest key with the same title has come. So that key gets the plain name,
+// whatever the order of the rows.
+func (r *run) waitsForName(one *row) bool {
+	if one.organization() == "" || one.refused() || !r.o.isReported {
+		return false
+	}
+
+	name := one.organizationName()
+	r.named[name] = r.named[name] || one.organizationRank() == r.file.lowestKeys[name]
+	return !r.named[name]
+}
+
 // keySpellings has the first two spellings of each organization's key, by the folded key.
 type keySpellings map[string][]string
 

@@ -24,6 +24,7 @@ func onlyDescribes(field string) bool {
 // addRefused puts a refused row into the request, or only its ID, names and status if the row can't be read.
 func (r *run) addRefused(one *row) {
 	switch {
+	case one.isRepeat:
 	case one.changesNothing && one.kind == kindUser:
 		r.partial.Lookup = append(r.partial.Lookup, one.lookupUser()) // the user is not missing
 	case one.changesNothing:

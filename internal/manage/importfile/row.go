@@ -69,6 +69,7 @@ type row struct {
 	hasClusterNames bool // prepare has renamed its roles and groups
 	sharesEmail     bool // another person's row has the same address
 	changesNothing  bool // the row is refused, and can't even take access away
+	isRepeat        bool // an earlier row is the same
 	isOperators     bool // a group that is not just the name of some organizations' own groups
 }
 

@@ -124,9 +124,10 @@ type run struct {
 	cursor     string
 	skip, done int             // rows that an earlier run has imported, and that this one has read
 	repeated   map[*twins]bool // identical rows whose first one has been read
+	named      map[string]bool // see waitsForName
 	continues  bool            // the import has run before
 	missing    map[string]bool // see listEarlierUsers
-	// postponed are the rows that wait for a name which a later row may free. hasReadAll ends the waiting.
+	// postponed are the rows that wait for a name which a later row may free or take. hasReadAll ends the waiting.
 	postponed  []*row
 	hasReadAll bool
 
@@ -137,18 +138,17 @@ type run struct {
 }
 
 func (f *parsedFile) newRun(to Cluster, o Run) *run {
-	r := &run{file: f, to: to, o: o, repeated: map[*twins]bool{}}
+	r := &run{file: f, to: to, o: o, repeated: map[*twins]bool{}, named: map[string]bool{}}
 	r.report = api.ImportFileReport{
-		Source:        f.source,
-		Format:        f.format,
-		Encoding:      f.encoding.Name,
-		DryRun:        o.DryRun,
-		EarlierImport: f.similarImport,
-		Columns:       f.columns,
-		LeftBehind:    f.leftBehind(),
-		Counts:        []api.ImportCounts{},
-		People:        []api.ImportPerson{},
-		Notes:         []api.ImportFileNote{},
+		Source:     f.source,
+		Format:     f.format,
+		Encoding:   f.encoding.Name,
+		DryRun:     o.DryRun,
+		Columns:    f.columns,
+		LeftBehind: f.leftBehind(),
+		Counts:     []api.ImportCounts{},
+		People:     []api.ImportPerson{},
+		Notes:      []api.ImportFileNote{},
 	}
 	if f.columns != nil {
 		r.report.Fields = Fields()
@@ -222,7 +222,11 @@ func (r *run) take(ctx context.Context, one *row) error {
 	r.file.organizations.refuseUnclearKey(one)
 
 	var err error
-	if r.done >= r.skip && !r.o.unused[namedRow{one.kind, one.name}] {
+	switch waits := r.waitsForName(one); {
+	case r.done < r.skip || r.o.unused[namedRow{one.kind, one.name}]:
+	case waits:
+		r.postponed = append(r.postponed, one)
+	default:
 		err = r.enqueue(ctx, one)
 	}
 

@@ -32,6 +32,7 @@ type survey struct {
 	sample        userSample
 	twins         map[twinKey]*twins
 	organizations keySpellings
+	lowestKeys    map[string]string // organizationRank by organizationName
 
 	hasUnreadable bool // some row may suspend its user
 	idsCountLines bool // the external IDs are numbers, and none is higher than the number of rows
@@ -39,7 +40,7 @@ type survey struct {
 	definesGroups bool // the file defines its groups, rather than only naming them
 }
 
-// catalog holds the roles or groups of a file, whether it defines them or only names them. The first spelling counts.
+// catalog holds the roles or groups of a file, whether it defines them or only names them.
 type catalog struct {
 	rows       []*row
 	byName     map[string]*row
@@ -48,9 +49,6 @@ type catalog struct {
 
 func (c *catalog) add(r *row) (first *row) {
 	if first = c.byName[iam.Fold(r.name)]; first != nil {
-		if first.name != r.name && len(first.notes) == 0 {
-			first.note("name", fmt.Sprintf("is also spelled %q in line %d. Both spellings are imported as the same %s", printable(r.name), r.line, r.kind))
-		}
 		return first
 	}
 
@@ -62,8 +60,21 @@ func (c *catalog) add(r *row) (first *row) {
 	return r
 }
 
+// respell gives a role or group the spelling that sorts first, so that the order of the rows doesn't matter.
+func (r *row) respell(name string) {
+	if name == r.name || iam.Fold(name) != iam.Fold(r.name) {
+		return
+	}
+
+	r.name = min(r.name, name)
+	if len(r.notes) == 0 {
+		r.note("name", "has several spellings in the file, which are all imported as the same "+r.kind)
+	}
+}
+
 func (f *parsedFile) takeSurvey() error {
 	f.provided, f.roles.byFileName, f.organizations = map[string]bool{}, map[string]*row{}, keySpellings{}
+	f.lowestKeys = map[string]string{}
 	search, highestID := newTwinSearch(), 0
 
 	var undecided doubts
@@ -104,7 +115,7 @@ func (f *parsedFile) takeSurvey() error {
 		}
 		if r.kind == kindUser {
 			f.sample.add(r)
-			f.organizations.add(r.organization())
+			f.addOrganization(r)
 			highestID = max(highestID, lineNumberIn(r.user.ExternalID))
 		}
 
@@ -141,6 +152,17 @@ func (f *parsedFile) takeSurvey() error {
 		return &Error{Reason: "the file was read as " + f.format + ", but contains no users"}
 	}
 	return f.compareTwins(search)
+}
+
+func (s *survey) addOrganization(r *row) {
+	key := r.organization()
+	s.organizations.add(key)
+	if key == "" || r.refused() {
+		return
+	}
+
+	name, rank := r.organizationName(), r.organizationRank()
+	s.lowestKeys[name] = min(rank, cmp.Or(s.lowestKeys[name], rank))
 }
 
 // lineNumberIn returns 0 for an empty ID, and more than any file has lines for an ID that is not a number.
@@ -206,6 +228,10 @@ func (f *parsedFile) prepare(r *row) {
 	r.roles = renamed(r.roles, func(name string) *row { return f.role(&row{line: r.line, kind: kindRole, name: name}) })
 	r.groups = renamedGroups(r.groups, func(name string, isFull bool) *row {
 		g := f.groups.add(&row{line: r.line, kind: kindGroup, name: name})
+		if !f.definesGroups {
+			g.respell(name)
+		}
+
 		g.isOperators = g.isOperators || isFull || r.organization() == ""
 		return g
 	})
@@ -253,8 +279,9 @@ func (f *parsedFile) role(r *row) *row {
 	key := f.roleKey(r.name)
 	written := strings.ReplaceAll(r.name, clientRoleMark, ":")
 	if first := f.roles.byFileName[key]; first != nil {
-		if first.was != written && len(first.notes) == 0 {
-			first.note("name", fmt.Sprintf("is also spelled %q in line %d. Both spellings are imported as the same role", printable(written), r.line))
+		if first.was != written {
+			name, _ := f.roleName(written)
+			first.respell(name)
 		}
 		return first
 	}

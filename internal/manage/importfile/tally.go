@@ -34,6 +34,7 @@ func (t *tally) countsOf(kind string) *api.ImportCounts {
 // count adds a batch, whose rows are all of one kind, to the report. It returns the notes on these rows.
 func (t *tally) count(kind string, rows []*row, answer api.ImportResponse) (notes []api.ImportFileNote) {
 	t.report.Moved += answer.Moved
+	t.report.EarlierImport = cmp.Or(t.report.EarlierImport, strings.TrimPrefix(answer.EarlierImport, sourcePrefix))
 	t.report.NewOrganizations = slices.AppendSeq(t.report.NewOrganizations, maps.Values(answer.NewOrganizations))
 	slices.Sort(t.report.NewOrganizations)
 	t.report.NewOrganizations = slices.Compact(t.report.NewOrganizations) // each batch of a dry run creates them again

@@ -154,7 +154,7 @@ func (r *run) settleTwin(one *row) {
 			return
 		case r.repeated[t]:
 			one.refuseAsTwin(key, fmt.Sprintf("is the same as in line %d", t.lines[0]))
-			one.changesNothing = true
+			one.isRepeat = true
 			return
 		default:
 			r.repeated[t] = true

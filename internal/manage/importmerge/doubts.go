@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -64,7 +65,7 @@ func isInDoubt(u api.ImportUser) bool { return u.Suspended || len(u.UnreadableFi
 // recordOf returns what a source has imported of a user, or the zero record.
 func recordOf(state *store.Reader, source, user string) iam.Imported {
 	id, _ := iam.ParseID(user) // an invalid ID is refused later
-	if rec, _ := state.Imported(iam.ImportUser, id); rec.Source == source {
+	if rec, _ := state.Imported(iam.ImportUser, id); fsm.MayUpdate(state, source, rec) {
 		return rec
 	}
 	return iam.Imported{}

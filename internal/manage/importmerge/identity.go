@@ -106,27 +106,32 @@ func (p *partialBatch) holdersOf(key string) (holders []account) {
 
 // accountByUUID returns the account of a row with a UUID. The file may have gained its UUIDs since the first import.
 func (p *partialBatch) accountByUUID(u *api.ImportUser, id, byName iam.ID) iam.ID {
-	if p.isOwn(iam.ImportUser, id) {
+	if p.mayUpdate(id) {
 		return id
 	}
 	if holders := p.holdersOf(u.ID); len(holders) > 0 {
 		return holders[0].ID
 	}
 
-	for _, earlier := range []iam.ID{p.userID("auth0|" + u.ExternalID), p.numberedID(u.ExternalID), byName} {
+	byBoth := fsm.FileUserID(p.source, u.Username, cmp.Or(u.ExternalID, u.ID))
+	for _, earlier := range []iam.ID{p.userID("auth0|" + u.ExternalID), p.numberedID(u.ExternalID), byName, byBoth} {
 		a := p.account(earlier)
 		if !createdBy(p.source, a.record) || (earlier == byName && a.ExternalID != "" && a.ExternalID != u.ExternalID) {
 			continue
 		}
 
-		// The external ID lets the next import find the user even under another name. Without UpdatedAt, the batch
-		// would skip the row as unchanged.
-		if a.ExternalID == "" {
-			u.ExternalID, u.UpdatedAt = cmp.Or(u.ExternalID, u.ID), a.UpdatedAt.Std()
-		}
+		a.learnID(u, u.ID)
 		return earlier
 	}
 	return id
+}
+
+// learnID gives the account the row's ID as its first external ID, so that the next import finds the user even under
+// another name. Without UpdatedAt, the batch would skip the row as unchanged.
+func (a account) learnID(u *api.ImportUser, uuid string) {
+	if id := cmp.Or(u.ExternalID, uuid); a.ExternalID == "" && id != "" {
+		u.ExternalID, u.UpdatedAt = id, a.UpdatedAt.Std()
+	}
 }
 
 // accountByNumber returns the one of the holders of a row's external ID whom the row is about, or zero.
@@ -157,7 +162,7 @@ func (p *partialBatch) accountByUsername(u *api.ImportUser, byName iam.ID) iam.I
 	namesake, _ := p.UserIDByUsername(u.Username)
 	rowHasID := u.ExternalID != "" && !p.IDsCountLines
 
-	for _, id := range []iam.ID{byName, p.userID(iam.Fold(u.Username), u.ExternalID), namesake} {
+	for _, id := range []iam.ID{byName, fsm.FileUserID(p.source, u.Username, u.ExternalID), namesake} {
 		a := p.account(id)
 		hasID := id != byName || a.ExternalID != ""
 
@@ -188,7 +193,7 @@ func (p *partialBatch) accountOf(u *api.ImportUser, sent iam.ID) (id iam.ID, riv
 	}
 
 	hasNumber := u.ExternalID != "" && !p.IDsCountLines
-	byBoth := p.userID(iam.Fold(u.Username), u.ExternalID)
+	byBoth := fsm.FileUserID(p.source, u.Username, u.ExternalID)
 	if hasNumber && len(holders) > 0 {
 		return byBoth, holders
 	}
@@ -210,6 +215,42 @@ func (p *partialBatch) accountOf(u *api.ImportUser, sent iam.ID) (id iam.ID, riv
 	return id, nil
 }
 
+// samePerson returns the account that any file has imported for a row's person, or zero. A name alone is not enough.
+// The username needs the address or the password hash beside it, and the external ID needs the address.
+func (p *partialBatch) samePerson(u *api.ImportUser, uuid string) iam.ID {
+	id, isTaken := p.UserIDByUsername(u.Username)
+	if !isTaken && u.ExternalID != "" && u.Email != "" {
+		addressee, _ := p.UserByEmail(u.Email)
+		id, isTaken = addressee.ID, addressee.ExternalID == u.ExternalID
+	}
+	if !isTaken || !p.mayUpdate(id) {
+		return iam.ID{}
+	}
+
+	a := p.account(id)
+	if (a.hasAddressOf(u) || a.hasHashOf(u)) && !p.hasOtherID(a, u, uuid) {
+		return id
+	}
+
+	if a.record.Source != p.source {
+		p.earlierImport = a.record.Source
+	}
+	return iam.ID{}
+}
+
+// hasOtherID tells whether a row is about somebody who has inherited the account's names. uuid is the row's, or "".
+func (p *partialBatch) hasOtherID(a account, u *api.ImportUser, uuid string) bool {
+	theirs := cmp.Or(u.ExternalID, uuid)
+
+	switch {
+	case uuid != "" && !a.ID.IsDerived():
+		return true
+	case theirs == "" || a.ExternalID == "" || a.ExternalID == theirs || a.ExternalID == uuid || p.IDsCountLines:
+		return false
+	}
+	return a.record.Source == p.source || min(len(a.ExternalID), len(theirs)) > longestLineNumber
+}
+
 // identify gives a row the ID of its account. It returns a reason if the row must be refused.
 func (p *partialBatch) identify(u *api.ImportUser) (refusal string) {
 	sent, err := iam.ParseID(u.ID)
@@ -217,14 +258,30 @@ func (p *partialBatch) identify(u *api.ImportUser) (refusal string) {
 		return "" // the row is refused later
 	}
 
+	uuid := ""
+	if sent != p.userID(iam.Fold(u.Username)) {
+		uuid = u.ID
+	}
+
 	id, rivals := p.accountOf(u, sent)
+	if _, exists := p.storedUser(id); !exists {
+		if known := p.samePerson(u, uuid); !known.IsZero() {
+			id, rivals = known, nil
+			p.account(id).learnID(u, uuid)
+		}
+	}
+
 	if id != sent {
 		p.sentIDs[id.String()] = u.ID
 		u.ID = id.String()
 	}
 
+	// An ID that Keystone has made comes from its own list of users, which must not merge their imports.
+	isListed := uuid != "" && sent.IsDerived()
 	if p.isOwn(iam.ImportUser, id) {
 		p.userIDs = append(p.userIDs, u.ID)
+	} else if p.mayUpdate(id) && !isListed {
+		p.takenOver[id] = true
 	}
 	if len(rivals) == 0 {
 		return ""
@@ -301,7 +358,7 @@ func (p *partialBatch) identifyRefusedUsers(r *api.ImportRequest) {
 	r.BlockedUsers = blocked
 }
 
-// needsNameOfOther tells whether another user of the import has the row's username or address. A later row may free it.
+// needsNameOfOther tells whether another user of a file has the row's username or address. A later row may free it.
 func (p *partialBatch) needsNameOfOther(u *api.ImportUser, id iam.ID) bool {
 	if a := p.account(id); a.Username == u.Username && (a.Email == u.Email || u.Email == "") {
 		return false
@@ -310,6 +367,6 @@ func (p *partialBatch) needsNameOfOther(u *api.ImportUser, id iam.ID) bool {
 	namesake, _ := p.UserIDByUsername(u.Username)
 	addressee, _ := p.UserByEmail(u.Email)
 
-	isOther := func(holder iam.ID) bool { return holder != id && p.isOwn(iam.ImportUser, holder) }
+	isOther := func(holder iam.ID) bool { return holder != id && p.mayUpdate(holder) }
 	return isOther(namesake) || isOther(addressee.ID)
 }

@@ -88,7 +88,7 @@ func (p *partialBatch) refuseAccidentalMoves(r *api.ImportRequest) error {
 	isMoved := func(u api.ImportUser) bool {
 		id, _ := iam.ParseID(u.ID)
 		a := p.account(id)
-		if a.Username == "" || a.record.Source != p.source || !a.Organization.IsZero() || u.Organization == nil {
+		if a.Username == "" || !p.mayUpdate(a.ID) || !a.Organization.IsZero() || u.Organization == nil {
 			return false
 		}
 
@@ -121,6 +121,36 @@ func whyKeyIsUnreadable(key string) string {
 
 var wordsForNone = []string{"n/a", "n.a.", "none", "null", "nil", "nan", "undefined", "unknown", "false", "true"}
 
+// spellingOf returns a row's key as iam.Organization.ImportKey has it. The letter case of a UUID means nothing.
+func spellingOf(key string) string {
+	if key = withSingleSpaces(key); isOpaque(key) {
+		return ""
+	}
+
+	key, _ = iam.TidyText(key, 100)
+	return key
+}
+
+// whyKeyIsRefused returns "" if a row's key certainly means one organization, or none.
+func whyKeyIsRefused(state *store.Reader, source string, u *api.ImportUser) string {
+	named, spelling := NamedOrganization(u.UserDetails), spellingOf(*u.Organization)
+
+	o, _ := state.Organization(named.ID)
+	if o.ImportKey != "" && !slices.Contains([]string{o.ImportKey, o.Name, o.Title}, spelling) {
+		return "differs only in letter case from \"" + o.ImportKey + "\", the key of the organization " + o.Name +
+			". If they are one organization, use that spelling. Otherwise change the key"
+	}
+
+	reason := whyKeyIsUnreadable(*u.Organization)
+	if reason == "" {
+		return ""
+	}
+	if _, isName := state.OrganizationByName(named.Key); isName || !named.MovesSince(recordOf(state, source, u.ID)) {
+		return ""
+	}
+	return reason
+}
+
 // settleOrganizations refuses the rows whose organization can't be read, and gives all groups their full names.
 func (s Service) settleOrganizations(ctx context.Context, r *api.ImportRequest, settled *settledRows) error {
 	isExport := r.ExactRoles && r.Partial == nil
@@ -131,17 +161,12 @@ func (s Service) settleOrganizations(ctx context.Context, r *api.ImportRequest, 
 	return s.State.ReadLatest(ctx, func(state *store.Reader) error {
 		finder := &fsm.OrganizationFinder{Reader: state}
 		dropUnreadableKey := func(u *api.ImportUser) (reason string) {
-			if u.Organization == nil || whyKeyIsUnreadable(*u.Organization) == "" {
+			if u.Organization == nil {
 				return ""
 			}
-
-			named := NamedOrganization(u.UserDetails)
-			_, isName := state.OrganizationByName(named.Key)
-			if isName || !named.MovesSince(recordOf(state, r.Source, u.ID)) {
-				return ""
+			if reason = whyKeyIsRefused(state, r.Source, u); reason != "" {
+				u.Organization = nil
 			}
-
-			reason, u.Organization = whyKeyIsUnreadable(*u.Organization), nil
 			return reason
 		}
 

@@ -20,10 +20,12 @@ type settledRows struct {
 	notes              []api.ImportNote
 	sentIDs            map[string]string    // the ID that the caller has sent for each user, by the ID in the batch
 	disabled           []fsm.BlockedAccount // see identify
+	takenOver          map[iam.ID]bool      // for fsm.ImportedUser
 
 	// These are for api.ImportResponse.
 	userIDs, postponed []string
 	matches            map[string]int
+	earlierImport      string
 }
 
 func (s *settledRows) refuse(kind iam.ImportKind, id, field, rule, reason string) {
@@ -43,6 +45,7 @@ func (s *settledRows) refuse(kind iam.ImportKind, id, field, rule, reason string
 func (s settledRows) addTo(answer api.ImportResponse) api.ImportResponse {
 	answer.Unchanged, answer.Notes = answer.Unchanged+s.unchanged, append(s.notes, answer.Notes...)
 	answer.UserIDs, answer.Postponed, answer.Matches = s.userIDs, s.postponed, s.matches
+	answer.EarlierImport = s.earlierImport
 
 	for i, n := range answer.Notes {
 		answer.Notes[i].ID = cmp.Or(s.sentIDs[n.ID], n.ID)
@@ -55,10 +58,11 @@ type partialBatch struct {
 	*store.Reader
 	settledRows
 	api.ImportPartial
-	source     string
-	onConflict string
-	names      *login.NameSearch
-	sourceHas  map[string]bool
+	source      string
+	onConflict  string
+	defaultRole string
+	names       *login.NameSearch
+	sourceHas   map[string]bool
 
 	stored  map[iam.ID]iam.User              // see storedUser
 	records map[fsm.ImportedKey]iam.Imported // see storedRecord
@@ -103,7 +107,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 	p := &partialBatch{source: r.Source, sourceHas: map[string]bool{}, settledRows: settledRows{refused: r.Partial.Refused}}
 	p.ImportPartial, p.onConflict = *r.Partial, r.OnConflict
 	p.stored, p.matches = map[iam.ID]iam.User{}, map[string]int{}
-	p.records = map[fsm.ImportedKey]iam.Imported{}
+	p.records, p.takenOver = map[fsm.ImportedKey]iam.Imported{}, map[iam.ID]bool{}
 	for _, field := range r.Partial.Fields {
 		p.sourceHas[field] = true
 	}
@@ -111,6 +115,8 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 	err := s.State.ReadLatest(ctx, func(reader *store.Reader) error {
 		p.Reader, p.sentIDs = reader, map[string]string{}
 		p.names = login.NewNameSearch(reader)
+		settings, _ := reader.Settings()
+		p.defaultRole = settings.DefaultRole
 		p.identifyUsers(r)
 
 		r.Roles = slices.DeleteFunc(r.Roles, p.hasRole)
@@ -204,6 +210,12 @@ func (p *partialBatch) isOwn(kind iam.ImportKind, id iam.ID) bool {
 	return createdBy(p.source, p.storedRecord(kind, id))
 }
 
+// mayUpdate tells whether a user is the import's own, or that of another file.
+func (p *partialBatch) mayUpdate(id iam.ID) bool {
+	record := p.storedRecord(iam.ImportUser, id)
+	return !record.Adopted && fsm.MayUpdate(p.Reader, p.source, record)
+}
+
 // createdBy is false for the zero record.
 func createdBy(source string, record iam.Imported) bool {
 	return record.Source != "" && record.Source == source && !record.Adopted
@@ -213,7 +225,7 @@ func createdBy(source string, record iam.Imported) bool {
 // refusal.
 func (p *partialBatch) isForeign(kind iam.ImportKind, text string) bool {
 	id, _ := iam.ParseID(text) // an invalid ID is refused later
-	if p.isOwn(kind, id) {
+	if p.isOwn(kind, id) || (kind == iam.ImportUser && p.mayUpdate(id)) {
 		return false
 	}
 
@@ -226,7 +238,7 @@ func (p *partialBatch) isForeign(kind iam.ImportKind, text string) bool {
 	}
 
 	p.refuse(kind, text, "id", api.RuleTaken, "the id belongs to another "+kind.String()+" in Keystone. "+
-		"This import can update only the "+kind.String()+"s that it created")
+		"This import can't update that "+kind.String())
 	return true
 }
 
@@ -260,8 +272,7 @@ func (p *partialBatch) refusesUsername(u api.ImportUser) bool {
 }
 
 func (p *partialBatch) completeUser(u *api.ImportUser) {
-	settings, _ := p.Settings()
-	u.Roles = append(slices.Clone(u.Roles), settings.DefaultRole)
+	u.Roles = append(slices.Clone(u.Roles), p.defaultRole)
 	for i, name := range u.Roles {
 		if role, found := p.role(name); found {
 			u.Roles[i] = role.Name

@@ -70,6 +70,10 @@ func (s Service) Import(
 	in.batch.Refused += settled.refused + len(unreadable)
 	in.notes = append(in.notes, unreadable...)
 	in.batch.Blocked = append(blocked, settled.disabled...)
+	if s.State.CommandVersion().Has(iam.SixImportRules) {
+		in.addOrigins(r.Users, settled)
+	}
+
 	in.addRefusedUsers(r.RefusedUsers)
 	in.nameFields(r, s.State.CommandVersion())
 
@@ -100,6 +104,24 @@ func (s Service) Import(
 	answer = settled.addTo(in.response(r, out))
 	answer.Notes = append(answer.Notes, leftOut...)
 	return answer, index, nil
+}
+
+// addOrigins tells the state machine which users come from another file, and how their organizations' keys are spelled.
+func (in *incomingBatch) addOrigins(users []api.ImportUser, settled settledRows) {
+	spellings := map[iam.ID]string{}
+	for i := range users {
+		if key := users[i].Organization; key != nil {
+			spellings[fsm.ImportedOrganizationID(withSingleSpaces(*key))] = spellingOf(*key)
+		}
+	}
+
+	for i := range in.batch.Users {
+		row := &in.batch.Users[i]
+		row.TakenOver = settled.takenOver[row.User.ID]
+		if row.Organization != nil {
+			row.Organization.Spelling = spellings[row.Organization.ID]
+		}
+	}
 }
 
 // sealApps seals the secrets of authenticator apps before any part of the batch is proposed.

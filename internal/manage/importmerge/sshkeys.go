@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/sshkey"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -55,7 +56,7 @@ func (in *incomingBatch) sshKeys(user iam.ID, theirs []api.ImportSSHKey) (keys [
 func (p *partialBatch) keepSSHKeys(u *api.ImportUser) {
 	id, _ := iam.ParseID(u.ID)
 	record := p.storedRecord(iam.ImportUser, id)
-	if p.sourceHas[fieldSSHKeys] || record.Source != p.source {
+	if p.sourceHas[fieldSSHKeys] || !fsm.MayUpdate(p.Reader, p.source, record) {
 		return
 	}
 

@@ -16,7 +16,7 @@ import (
 )
 
 // BenchmarkImportFile imports a CSV file of 100,000 rows, or of IMPORT_ROWS, into three nodes. It fails beyond a minute, or beyond
-// 200 MB of private memory in the node that is asked.
+// 200 MB of private memory in the node that is asked. Then it imports the file again, which should take half as long.
 func BenchmarkImportFile(b *testing.B) {
 	const mostSeconds, mostMB = 60, 200
 	rows, err := strconv.Atoi(cmp.Or(os.Getenv("IMPORT_ROWS"), "100000"))
@@ -57,6 +57,17 @@ func BenchmarkImportFile(b *testing.B) {
 
 		if seconds > mostSeconds || node-idle > mostMB {
 			b.Errorf("%.0f s and %.0f MB more in the node: the limits are %d s and %d MB", seconds, node-idle, mostSeconds, mostMB)
+		}
+
+		began = time.Now()
+		again := f.run("import", "--from", path, "--data", f.folder(0), "--json")
+		if err := cmp.Or(<-again.done, json.Unmarshal(again.out.Bytes(), &report)); err != nil {
+			b.Fatalf("keystone import: %v\n%s", err, again.err.String())
+		}
+
+		b.ReportMetric(time.Since(began).Seconds()/seconds, "unchanged/first")
+		if users := report.Counts[len(report.Counts)-1]; users.Unchanged != rows {
+			b.Fatalf("of %d unchanged rows: %+v", rows, users)
 		}
 
 		f.stop()

@@ -41,8 +41,8 @@ func Command() *cobra.Command {
 shows who can sign in, and which tables and columns it uses. It never changes the database.
 
 You can also pass a file to --from: CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export. Keystone detects
-the format. An import from a file never deletes users. It continues the earlier import that has most of its
-people, or the one in --name, and updates only the users of that import.
+the format. An import from a file never deletes users. A row updates the person whom any file has imported
+with the same UUID, or with the same username and either email address or password hash.
 
 You can run the command again at any time, from any machine. An interrupted import continues where it stopped. After a
 complete import, the next run imports only the data that has changed in the source. Changes that you made in Keystone

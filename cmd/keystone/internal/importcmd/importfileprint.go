@@ -109,14 +109,20 @@ func printFileImport(out io.Writer, r api.ImportFileReport, o importer.Options, 
 
 // printFileConflicts comes early, because the operator must decide each conflict of names.
 func printFileConflicts(out io.Writer, r api.ImportFileReport) {
-	switch {
-	case r.EarlierImport != "":
-		fmt.Fprintf(out, "Some people in this file come from the import %[1]q. To update them, add --name %[1]s.\n", r.EarlierImport)
-	case slices.ContainsFunc(r.Notes, isNameConflict):
-		first := r.Notes[slices.IndexFunc(r.Notes, isNameConflict)]
-		cli.PrintWrapped(out, "Conflict: ", fmt.Sprintf("some names are already in use (example: the %s of %q in line %d). "+
-			"To update people whom you imported before, add --name with the name that the earlier import printed. "+
-			"If these are other people, add --on-conflict rename.", first.Field, first.Name, first.Line))
+	at := slices.IndexFunc(r.Notes, func(n api.ImportFileNote) bool {
+		return isNameConflict(n.Outcome, n.Rule, n.Field)
+	})
+	if at < 0 {
+		return
+	}
+
+	first := r.Notes[at]
+	cli.PrintWrapped(out, "Conflict: ", fmt.Sprintf("some names are already in use (example: the %s of %q in line %d). "+
+		"If these are other people, add --on-conflict rename.", first.Field, first.Name, first.Line))
+
+	if r.EarlierImport != "" {
+		fmt.Fprintf(out, "Some of these people may come from the import %[1]q. To update them, add --name %[1]s.\n",
+			r.EarlierImport)
 	}
 }
 
@@ -156,7 +162,8 @@ func printFileNotes(out io.Writer, r api.ImportFileReport, notesFile string) {
 	}
 }
 
-// isNameConflict tells whether --on-conflict applies to a note. A POSIX name or number that is taken is only left out.
-func isNameConflict(n api.ImportFileNote) bool {
-	return n.Rule == api.RuleTaken && n.Outcome == api.ImportRefused
+// isNameConflict tells whether --on-conflict applies to a note. It can't rename an ID, a passkey or an API key.
+func isNameConflict(outcome, rule, field string) bool {
+	isName := field == "username" || field == "email" || field == "client_id"
+	return isName && rule == api.RuleTaken && outcome == api.ImportRefused
 }

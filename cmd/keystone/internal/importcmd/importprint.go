@@ -23,7 +23,7 @@ const shownReasons = 20
 // printConflicts comes early, because the operator must decide each conflict of names.
 func printConflicts(out io.Writer, reasons []importer.Reason) {
 	conflicts := slices.DeleteFunc(slices.Clone(reasons), func(n importer.Reason) bool {
-		return n.Outcome != api.ImportRefused || n.Rule != api.RuleTaken
+		return !isNameConflict(n.Outcome, n.Rule, n.Field)
 	})
 
 	for _, n := range conflicts {

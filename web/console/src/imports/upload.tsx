@@ -145,7 +145,7 @@ export function UploadCard() {
 			{report && <Outcome report={report} />}
 			{file && report?.earlier_import && (
 				<Note tone="warn">
-					Some people in this file come from an earlier import. To update them, give this import the same name as the earlier import.{" "}
+					Some usernames in this file belong to people of an earlier import. If these are the same people, give this import the same name as the earlier import.{" "}
 					<button type="button" onClick={() => preview(file, { ...options, name: report.earlier_import })}>
 						Update the earlier import “{report.earlier_import}”
 					</button>
@@ -233,7 +233,7 @@ function OptionFields({ options, report, change }: { options: Options; report?: 
 				<summary>More options</summary>
 				<div className="fields pair">
 					<Select label="If a username, email address or other name is already in use" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
-					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="Enter the name of an earlier import to update the people that it imported. Keystone leaves all other existing accounts unchanged." {...typed("name")} />
+					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="Enter the name of an earlier import to continue it. This is needed only if the file has neither email addresses nor password hashes." {...typed("name")} />
 					<Field label="Encoding" key={`encoding ${options.encoding}`} defaultValue={options.encoding} placeholder={report?.encoding} hint="The name of an encoding other than UTF-8, such as windows-1257 or cp850." {...typed("encoding")} />
 				</div>
 			</details>
