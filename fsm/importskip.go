@@ -22,7 +22,7 @@ func (c *ImportBatch) SkipUnchanged(s *store.Store, now iam.Time) (map[iam.ID]ac
 		b := c.begin(tx, metaOfTrial(tx, now))
 
 		// Any valid row takes its user off the brake's list.
-		if state, _ := tx.Import(c.Source); len(state.AtBrake) > 0 || !b.m.Version.Has(iam.SixImportRules) {
+		if state, _ := tx.Import(c.Source); len(state.AtBrake) > 0 {
 			return nil
 		}
 
