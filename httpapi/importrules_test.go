@@ -170,6 +170,32 @@ func TestRowFindsItsPersonInAnyFileImport(t *testing.T) {
 	s.wantStandings(map[string]string{"p0": "true []", "renamed": "true []", "p9": "false []"})
 }
 
+func TestSecondListOverrulesNothing(t *testing.T) {
+	s := newStack(t)
+	s.sendFile(fileOf("staff.csv", "id,username,email,is_active,groups\n"+
+		"50000,p0,p0@x.example,no,Payroll\n50001,p1,p1@x.example,yes,Payroll\n50002,p2,p2@x.example,yes,Payroll"))
+
+	const canteen = "username,email,is_active,groups\n" +
+		"p0,p0@x.example,yes,Payroll\np1,p1@x.example,yes,Canteen\np2,p2@x.example,no,Canteen\n"
+	const guests = "g0,,yes,\ng1,,yes,\ng2,,yes,\ng3,,yes,"
+
+	// The first file looks like a correction of the staff file, and the second is an import of its own.
+	for _, text := range []string{canteen, canteen + guests} {
+		s.sendFile(fileOf("canteen.csv", text))
+		s.wantStandings(map[string]string{"p0": "false [Payroll]", "p1": "true [Payroll]", "p2": "false [Payroll]"})
+	}
+}
+
+func TestFileOfAnotherCustomerMovesNobody(t *testing.T) {
+	const header = "username,email,org_name\n"
+
+	s := newStack(t)
+	s.sendFile(fileOf("users.csv", header+"ann,ann@a.example,acme\nben,ben@a.example,acme"))
+	s.sendFile(fileOf("users.csv", header+"ann,ann@b.example,beta"))
+	s.sendFile(fileOf("beta.csv", header+"ben,ben@a.example,beta\ncem,cem@b.example,beta"))
+	s.wantStandings(map[string]string{"ann": "true [org/acme]", "ben": "true [org/acme]", "cem": "true [org/beta]"})
+}
+
 func TestKeystonesOwnListMergesNoImports(t *testing.T) {
 	s := newStack(t)
 	s.sendFile(fileOf("staff.csv", staffHeader+staffRows(0, 2)))

@@ -280,8 +280,16 @@ func (p *partialBatch) identify(u *api.ImportUser) (refusal string) {
 	isListed := uuid != "" && sent.IsDerived()
 	if p.isOwn(iam.ImportUser, id) {
 		p.userIDs = append(p.userIDs, u.ID)
-	} else if p.mayUpdate(id) && !isListed {
-		p.takenOver[id] = true
+	}
+
+	if !isListed {
+		a := p.account(id)
+		if reason := p.whyListIsRefused(a, u, uuid); reason != "" {
+			return reason
+		}
+		if a.record.Source != p.source && p.mayUpdate(id) && !a.hasIDBeyond(u, uuid) {
+			p.takenOver[id] = true
+		}
 	}
 	if len(rivals) == 0 {
 		return ""

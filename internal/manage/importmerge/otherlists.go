@@ -1,0 +1,107 @@
+package importmerge
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// A person can be in two lists, such as the staff's and the canteen's. This file keeps one from overruling the other.
+
+// hasIDBeyond tells whether the account has an ID, but the row has none. uuid is the row's, or "".
+func (a account) hasIDBeyond(u *api.ImportUser, uuid string) bool {
+	return a.ExternalID != "" && u.ExternalID == "" && uuid == ""
+}
+
+// whyListIsRefused returns "" unless a row would overrule the list that its account comes from.
+func (p *partialBatch) whyListIsRefused(a account, u *api.ImportUser, uuid string) string {
+	if a.Username == "" || !p.mayUpdate(a.ID) {
+		return ""
+	}
+
+	// Two customers' files may have the same name.
+	changesCustomer := !a.Organization.IsZero() && NamedOrganization(u.UserDetails).MovesSince(a.record)
+	hasReliableID := uuid != "" || (!p.IDsCountLines && len(u.ExternalID) > longestLineNumber)
+	if changesCustomer && !hasReliableID && u.Email != "" && a.Email != "" && !a.hasAddressOf(u) {
+		return "belongs to a user with another email address and another organization. If this is another list, " +
+			"give the import another name. If this is the same person, first change the address in Keystone"
+	}
+
+	isOtherList := a.record.Source != p.source || (p.Recognized && a.hasIDBeyond(u, uuid))
+	if !isOtherList {
+		return ""
+	}
+
+	change := p.overrulingChange(a, u)
+	if change == "" {
+		return ""
+	}
+
+	if !u.Active && p.sourceHas["is_active"] && !changesCustomer && a.Active {
+		key := fsm.ImportedKey{Kind: iam.ImportUser, ID: a.ID}
+		p.disabled = append(p.disabled, fsm.BlockedAccount{ImportedKey: key, Disabled: true})
+	}
+
+	name := strings.TrimPrefix(a.record.Source, iam.FileSourcePrefix)
+	return "belongs to a user of the import \"" + name + "\", and another list can't " + change +
+		". Make that change in Keystone, or import this row with --name " + name
+}
+
+// overrulingChange describes a change of the row that only the account's own list may make, or returns "".
+func (p *partialBatch) overrulingChange(a account, u *api.ImportUser) string {
+	setsEndOfBan := !u.DisabledUntil.IsZero() && !u.DisabledUntil.Equal(a.DisabledUntil.Std())
+	endsLater := u.ExpiresAt.IsZero() || u.ExpiresAt.After(a.ExpiresAt.Std())
+
+	switch {
+	case !a.Active && (u.Active || setsEndOfBan):
+		return "enable the user"
+	case p.sourceHas["expires_at"] && a.ExpiresAt != 0 && endsLater:
+		return "extend the account"
+	case a.hasOtherHash(u):
+		return "replace the password"
+	case NamedOrganization(u.UserDetails).MovesSince(a.record):
+		return "change the organization"
+	case p.sourceHas["groups"] && p.dropsGroup(a, u):
+		return "take groups away"
+	case p.sourceHas["roles"] && p.dropsRole(a, u):
+		return "take roles away"
+	}
+	return ""
+}
+
+func (p *partialBatch) dropsGroup(a account, u *api.ImportUser) bool {
+	row := fsm.ImportedUser{Groups: groupNames(u.Groups)}
+	if slices.Contains(row.UnchangedFields(a.record, nil), "groups") {
+		return false
+	}
+
+	named := *u
+	UseFullGroupNames(&fsm.OrganizationFinder{Reader: p.Reader}, p.source, &named)
+
+	stays := map[iam.ID]bool{a.Organization: true}
+	for _, name := range named.Groups {
+		group, _ := p.GroupByName(name)
+		stays[group.ID] = true
+	}
+
+	return slices.ContainsFunc(a.Groups, func(id iam.ID) bool {
+		_, exists := p.Group(id)
+		return exists && !stays[id]
+	})
+}
+
+func (p *partialBatch) dropsRole(a account, u *api.ImportUser) bool {
+	stays := map[iam.ID]bool{}
+	for _, name := range append(slices.Clone(u.Roles), p.defaultRole) {
+		role, _ := p.role(name)
+		stays[role.ID] = true
+	}
+
+	return slices.ContainsFunc(a.Roles, func(id iam.ID) bool {
+		_, exists := p.Role(id)
+		return exists && !stays[id]
+	})
+}
