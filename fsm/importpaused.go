@@ -65,8 +65,10 @@ func (b *importing) ownScopes(scopes []iam.ID, rec iam.Imported, part int) []iam
 }
 
 // keepOwnMemberships keeps the roles and groups that a user has got in Keystone, if their row has changed only because
-// others were paused or have returned. Any other change of the row's roles or groups replaces them.
-func (b *importing) keepOwnMemberships(u *iam.User, old iam.User, rec *iam.Imported) {
+// others were paused or have returned. A database that lists none for the user is like a pause, because a reload
+// empties the table of members first. Any other change of the row's roles or groups replaces them.
+func (b *importing) keepOwnMemberships(u *iam.User, old iam.User, m *userMerge) {
+	rec := &m.rec
 	isOwn := func(id iam.ID) bool {
 		t, isRecorded := old.RecordedTerms(id)
 		isInRow := slices.ContainsFunc(rec.Memberships, func(t iam.MembershipTerms) bool { return t.ID == id })
@@ -80,7 +82,19 @@ func (b *importing) keepOwnMemberships(u *iam.User, old iam.User, rec *iam.Impor
 		isOtherChange := lacks(rec.Given, gained) ||
 			slices.ContainsFunc(lost, func(id iam.ID) bool { return !b.records.Of(kind, id).Missing })
 
-		rec.Given = iam.Without(rec.Given, gained)
+		if len(has) == 0 && len(gone) > len(lost) && !b.users.isPartial {
+			// The last row may have listed the default role too.
+			for _, listed := range [][]iam.ID{lost, iam.Without(had, iam.Without(gone, lost))} {
+				if b.listedBefore(m, kind, listed) {
+					lost, isOtherChange = listed, false
+					break
+				}
+			}
+		}
+
+		if !b.takesRest { // a row that is held back gains nothing yet
+			rec.Given = iam.Without(rec.Given, gained)
+		}
 		if isOtherChange || len(lost)+len(gained) == 0 {
 			return has
 		}
@@ -91,6 +105,23 @@ func (b *importing) keepOwnMemberships(u *iam.User, old iam.User, rec *iam.Impor
 
 	u.Roles = keep(iam.ImportRole, old.Roles, u.Roles)
 	u.Groups = keep(iam.ImportGroup, old.Groups, u.Groups)
+}
+
+// listedBefore tells whether the user's last row had exactly these roles or groups. If it had others too, the source
+// may be taking away one that was first given in Keystone.
+func (b *importing) listedBefore(m *userMerge, kind iam.ImportKind, ids []iam.ID) bool {
+	var row ImportedUser
+	field, names, nameOf := "Roles", &row.Roles, roleName(b.tx)
+	if kind == iam.ImportGroup {
+		field, names, nameOf = "Groups", &row.Groups, groupName(b.tx)
+	}
+
+	for _, id := range ids {
+		*names = append(*names, nameOf(id))
+	}
+
+	was := m.was
+	return !markUser(&was, m.fields, row).has(field)
 }
 
 func (b *importing) pause(key ImportedKey) {

@@ -38,7 +38,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 
 	rec.Kind, rec.ID = iam.ImportUser, id
 	u := b.mergedUser(row, old, m)
-	b.keepOwnMemberships(&u, old, rec)
+	b.keepOwnMemberships(&u, old, m)
 	b.takeMemberships(&u, old, row, rec)
 	u.Hold, u.Active = b.followHold(old.Hold, holdAfterImport(old.Hold, row.User, u.Hold), u.Active, rec)
 	newOrganization := b.chooseOrganization(&u, old, row, rec)

@@ -149,7 +149,7 @@ type Imported struct {
 	SuspendedWithRow bool `cbor:"1552,keyasint,omitempty"`
 	// Given are the scopes that a role's or client's row names, or the roles and parents of a group's row. While a
 	// role or group is paused, they are those that it has lost. For a user, they are the lost roles and groups
-	// that are paused.
+	// that are paused, or that a database has taken all at once.
 	Given []ID `cbor:"1553,keyasint,omitempty"`
 	// Missing says that the import has kept the user, scope, role or group although its row is gone.
 	Missing bool `cbor:"1549,keyasint,omitempty"`
