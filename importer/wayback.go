@@ -25,8 +25,10 @@ func NoteExport(ctx context.Context, url string, node *client.Client) error {
 	}
 
 	for _, state := range all.Imports {
-		isSource := state.Source == s.Name() || state.ConfirmedCopy == s.Location() ||
-			s.Draft.HasWorkedFor(state.Restrictions)
+		// The name alone would also match an export that lies beside the source's tables.
+		isSameTable, knowsTable := s.Draft.ReadsUsersAsBefore(state.Restrictions)
+		isSource := isSameTable || (!knowsTable && state.Source == s.Name()) ||
+			state.ConfirmedCopy == s.Location() || s.Draft.HasWorkedFor(state.Restrictions)
 		if !isSource {
 			continue
 		}

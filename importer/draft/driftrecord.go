@@ -25,6 +25,8 @@ const (
 	hadExplicitMapping = "explicit mapping"
 	// renamedPrefix is followed by the digest of a column, and by the name that it may have had.
 	renamedPrefix = "renamed "
+	// placePrefix is followed by a digest of the database and the table from which the users came.
+	placePrefix = "place "
 )
 
 // restrictingFields maps each documented column whose absence would give access to the column's effect. Usernames and
@@ -44,6 +46,7 @@ var restrictingFields = map[string]string{
 // Record returns the lines that the cluster keeps about a run's plan.
 func (d *Draft) Record(sessions bool) string {
 	lines := append(d.inferredRestrictions(sessions), d.invocation, d.passwordDateOrigin(), hashOrigin(d.Tables[schema.Users]), hashOrigin(d.Tables[schema.Clients]))
+	lines = append(lines, d.placeOfUsers())
 	if !d.Given.IsEmpty() {
 		lines = slices.Concat(lines, d.mappedRules(), statusMeanings(d.Tables[schema.Users].Gates))
 	}
@@ -137,6 +140,17 @@ func invocationOf(url string, m mapping.Mapping) (string, error) {
 // HasWorkedFor tells whether the last run had the same database and the same given mapping.
 func (d *Draft) HasWorkedFor(record string) bool {
 	return slices.Contains(strings.Split(record, "\n"), d.invocation)
+}
+
+func (d *Draft) placeOfUsers() string {
+	place := fmt.Sprintf("%q %d %q %d", d.Config.Host, d.Config.Port, d.Config.Database, d.UsersOID())
+	return placePrefix + recordDigest(place)
+}
+
+// ReadsUsersAsBefore tells whether the last run read its users from the same table, with whatever mapping. The record
+// of an earlier release does not say.
+func (d *Draft) ReadsUsersAsBefore(record string) (isSame, isKnown bool) {
+	return slices.Contains(strings.Split(record, "\n"), d.placeOfUsers()), strings.Contains(record, "\n"+placePrefix)
 }
 
 // hashOrigin is a line of the Record that identifies where a table's hashes and IDs come from, or "".

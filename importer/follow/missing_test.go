@@ -84,6 +84,9 @@ func TestMissingRoleScopeAndGroupComeBackWhole(t *testing.T) {
 			{`INSERT INTO roles VALUES (2, 'editor'); INSERT INTO scopes VALUES (2, 'read:news'); INSERT INTO groups VALUES (2, 'staff');
 				INSERT INTO user_roles VALUES (1, 2); INSERT INTO user_groups VALUES (1, 2); INSERT INTO role_scopes VALUES (2, 2)`, true},
 			{"UPDATE roles SET id = 3; UPDATE user_roles SET role_id = 3; UPDATE role_scopes SET role_id = 3", true},
+			{"SELECT" + noLinks, false},
+			{`INSERT INTO user_roles VALUES (1, 3); INSERT INTO user_groups VALUES (1, 2);
+				INSERT INTO role_scopes VALUES (3, 2)`, true},
 		} {
 			if deleted := after(step.change); deleted > 0 {
 				t.Errorf("%s: %d rows were deleted", step.change, deleted)
@@ -131,6 +134,30 @@ func TestRenamedRowTakesNoHoldersFromAMissingOne(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestExportFindsANamedImportWithAMapping(t *testing.T) {
+	database, n := testpostgres.Database(t), testcluster.Start(t, 1).Nodes[0]
+	testimport.Some(t, database, 20)
+
+	operator, ctx := n.Operator(), t.Context()
+	o := testimport.Syncing(t, n).Options
+	o.Name = "chosen"
+	m := mapping.Mapping{Tables: map[string]mapping.Table{"users": {Table: new("users")}}}
+	checked(checked(importer.Open(ctx, database, m))(t).Import(ctx, o))(t)
+	checked(operator.CreateUser(ctx, api.CreateUserRequest{
+		Username: "native", Email: "native@example.org", Password: "Tr0ub4dor&3xyz",
+	}))(t)
+
+	checked(export.Run(ctx, database, testimport.SnapshotOf(n), export.Options{Overwrite: true}))(t)
+	if err := importer.NoteExport(ctx, database, operator); err != nil {
+		t.Fatal(err)
+	}
+
+	native := checked(operator.User(ctx, "native"))(t)
+	if rows := checked(operator.ImportedRows(ctx, o.Name, "user", ""))(t); !slices.Contains(rows.IDs, native.ID) {
+		t.Error("the import does not know that its source has the user now")
+	}
 }
 
 func TestSecondSwitchIsLikeTheFirst(t *testing.T) {
