@@ -378,10 +378,21 @@ func arisesOnlyInDryRun(n api.ImportNote) bool {
 // Refusal adds advice to an error of the cluster.
 func (s *Sender) Refusal(err error) error {
 	var refused *client.Error
-	if errors.As(err, &refused) && refused.Status == http.StatusUnauthorized {
+	switch {
+	case !errors.As(err, &refused):
+	case refused.Status == http.StatusUnauthorized:
 		return fmt.Errorf("%w. To continue, sign in and run the command again", err)
+	case slices.ContainsFunc(refused.Details, isUnknownToNode):
+		return fmt.Errorf("%w. The node runs an older release than this command. "+
+			"Upgrade the nodes first, or run the import again with the program of their release", err)
 	}
 	return err
+}
+
+// isUnknownToNode recognizes the words with which earlier releases refuse a newer field or kind of row.
+func isUnknownToNode(p api.FieldProblem) bool {
+	isNewKind := p.Field == "kind" && strings.HasPrefix(p.Message, "must be")
+	return isNewKind || p.Message == "is not a field of this request"
 }
 
 // WithRetries tries the nodes in turn until one responds or s.waits has passed. When the context ends, a request in flight

@@ -8,9 +8,11 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer"
 )
@@ -47,5 +49,12 @@ func TestSenderGivesUpOnlyIfAllNodesAreWrong(t *testing.T) {
 	}
 	if attempts, err := send(wrong, right); attempts != 2 || err != nil {
 		t.Errorf("a wrong node and a right one: %d attempts, %v", attempts, err)
+	}
+}
+
+func TestSenderExplainsAnOlderNode(t *testing.T) {
+	refused := &client.Error{Details: []api.FieldProblem{{Field: "paused", Message: "is not a field of this request"}}}
+	if err := new(importer.Sender).Refusal(refused); !strings.Contains(err.Error(), "Upgrade the nodes first") {
+		t.Error(err)
 	}
 }
