@@ -382,17 +382,16 @@ func (s *Sender) Refusal(err error) error {
 	case !errors.As(err, &refused):
 	case refused.Status == http.StatusUnauthorized:
 		return fmt.Errorf("%w. To continue, sign in and run the command again", err)
-	case slices.ContainsFunc(refused.Details, isUnknownToNode):
-		return fmt.Errorf("%w. The node runs an older release than this command. "+
-			"Upgrade the nodes first, or run the import again with the program of their release", err)
+	case slices.ContainsFunc(refused.Details, mayBeUnknownToNode):
+		return fmt.Errorf("%w. If the nodes run an older release than this command, upgrade them first, "+
+			"or run the import again with the program of their release", err)
 	}
 	return err
 }
 
-// isUnknownToNode recognizes the words with which earlier releases refuse a newer field or kind of row.
-func isUnknownToNode(p api.FieldProblem) bool {
-	isNewKind := p.Field == "kind" && strings.HasPrefix(p.Message, "must be")
-	return isNewKind || p.Message == "is not a field of this request"
+// mayBeUnknownToNode tells whether a field is one that the last release names when it refuses a newer request.
+func mayBeUnknownToNode(p api.FieldProblem) bool {
+	return slices.Contains([]string{"users", "refused_users", "paused", "exported", "api_keys", "kind"}, p.Field)
 }
 
 // WithRetries tries the nodes in turn until one responds or s.waits has passed. When the context ends, a request in flight

@@ -54,7 +54,7 @@ func TestSenderGivesUpOnlyIfAllNodesAreWrong(t *testing.T) {
 
 func TestSenderExplainsAnOlderNode(t *testing.T) {
 	refused := &client.Error{Details: []api.FieldProblem{{Field: "paused", Message: "is not a field of this request"}}}
-	if err := new(importer.Sender).Refusal(refused); !strings.Contains(err.Error(), "Upgrade the nodes first") {
+	if err := new(importer.Sender).Refusal(refused); !strings.Contains(err.Error(), "upgrade them first") {
 		t.Error(err)
 	}
 }
