@@ -260,32 +260,36 @@ func checkMoments(all ...moment) error {
 // its other fields and the envelope.
 const partBytes = MaxCommand * 3 / 4
 
+// withoutRows returns the options that each part of the batch needs.
+func (c *ImportBatch) withoutRows() *ImportBatch {
+	return &ImportBatch{
+		Source:           c.Source,
+		After:            c.After,
+		Cursor:           c.After,
+		OnConflict:       c.OnConflict,
+		Superusers:       c.Superusers,
+		KeepRates:        c.KeepRates,
+		ExactRoles:       c.ExactRoles,
+		WithholdGains:    c.WithholdGains,
+		TrustPasswords:   c.TrustPasswords,
+		OnlyCredentials:  c.OnlyCredentials,
+		UndatedPasswords: c.UndatedPasswords,
+		SuspendDisabled:  c.SuspendDisabled,
+		RowsMissing:      c.RowsMissing,
+		DeletesLater:     c.DeletesLater,
+		NamesFields:      c.NamesFields,
+		ProfileFields:    c.ProfileFields,
+		PartialFields:    c.PartialFields,
+		Omitted:          c.Omitted,
+	}
+}
+
 // Split divides a batch into parts that each fit into a log entry. Only the last part moves the cursor.
 func (c *ImportBatch) Split() (parts []*ImportBatch) {
 	var size, rows int
 	begin := func() {
 		size, rows = 0, 0
-		parts = append(parts, &ImportBatch{
-			Source:     c.Source,
-			After:      c.After,
-			Cursor:     c.After,
-			OnConflict: c.OnConflict,
-			Superusers: c.Superusers,
-			KeepRates:  c.KeepRates,
-		})
-
-		parts[len(parts)-1].ExactRoles = c.ExactRoles
-		parts[len(parts)-1].WithholdGains = c.WithholdGains
-		parts[len(parts)-1].TrustPasswords = c.TrustPasswords
-		parts[len(parts)-1].OnlyCredentials = c.OnlyCredentials
-		parts[len(parts)-1].UndatedPasswords = c.UndatedPasswords
-		parts[len(parts)-1].SuspendDisabled = c.SuspendDisabled
-		parts[len(parts)-1].RowsMissing = c.RowsMissing
-		parts[len(parts)-1].DeletesLater = c.DeletesLater
-		parts[len(parts)-1].NamesFields = c.NamesFields
-		parts[len(parts)-1].ProfileFields = c.ProfileFields
-		parts[len(parts)-1].PartialFields = c.PartialFields
-		parts[len(parts)-1].Omitted = c.Omitted
+		parts = append(parts, c.withoutRows())
 	}
 
 	begin()

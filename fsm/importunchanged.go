@@ -139,10 +139,11 @@ func (row ImportedGroup) UnchangedFields(rec iam.Imported) []string {
 // UnchangedScopeFields returns the fields of a scope that are as at the last import.
 func UnchangedScopeFields(s iam.Scope, rec iam.Imported) []string {
 	fields := fieldsOfScopeParts.unchanged(partsOfScope(s).marks, rec.Marks)
-	if !hasOldMarks(rec) && rec.Mark("Description") == iam.MarkOfText(s.Description) {
+	isUnchanged := func(field, value string) bool { return !hasOldMarks(rec) && rec.Mark(field) == iam.MarkOfText(value) }
+	if isUnchanged("Description", s.Description) {
 		fields = append(fields, "description")
 	}
-	if !hasOldMarks(rec) && rec.Mark("Resource") == iam.MarkOfText(s.Resource) {
+	if isUnchanged("Resource", s.Resource) {
 		fields = append(fields, "resource")
 	}
 	return fields

@@ -30,7 +30,7 @@ var notUnderDataKey = map[string]string{
 		SAMLSource.Certificates SAMLKey.Certificate Site.ReportKey FeedKey.Public FeedKey.Endorsement Center.FeedKey SiteKeys.ReportKey
 		FedPasskey.PublicKey SSHKey.PublicKey Authority.Certificate Authority.Earlier AppCertificate.Certificate SSHAuthority.PublicKey SSHAuthority.Replaced`,
 	"it opens nothing": `User.SignInAddresses Client.Passwords Imported.Marks Imported.Details Imported.Fields Imported.FieldMarks Imported.ExternalIDMark Imported.OrganizationMark ACMEItem.Key Sweep.After Factor.Credential Factor.Model
-		Look.Logo Provider.AppleKey FeedHead.List FeedChange.Digest FedPasskey.Credential FedRow.Digest`,
+		Look.Logo Organization.ImportKey Provider.AppleKey FeedHead.List FeedChange.Digest FedPasskey.Credential FedRow.Digest`,
 }
 
 var secretName = regexp.MustCompile("Secret|Password|Sealed|Seed|Private|Hash|Bearer|(Key|Token)$")

@@ -65,7 +65,8 @@ func listOf[R any](read func(*Row) R, in func(*api.ImportRequest) *[]R, id func(
 
 // RowsIn counts the rows of a request, deleted, refused and blocked ones included.
 func RowsIn(r *api.ImportRequest) int {
-	n := len(r.Deleted) + len(r.Paused) + len(r.RefusedUsers) + len(r.BlockedUsers) + len(r.BlockedClients)
+	n := len(r.Deleted) + len(r.Paused) + len(r.Exported)
+	n += len(r.RefusedUsers) + len(r.BlockedUsers) + len(r.BlockedClients)
 	for _, s := range schema.SendOrder {
 		n += requestLists[s].count(r)
 	}
