@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -48,6 +49,19 @@ func (b *importing) refusesAPIAudience(old, c iam.Client) bool {
 		b.refuse(iam.ImportClient, c.ID, refusal.Fields[0].Field, refusal.Fields[0].Message)
 	}
 	return isRefused
+}
+
+// changesAttributeOfAPI tells whether a user's attribute has changed that an API maps as a claim, and so may be a limit.
+func changesAttributeOfAPI(r *store.Reader, old, next *iam.User) bool {
+	if !iam.AttributesDiffer(old, next) {
+		return false
+	}
+
+	hasChanged := func(c iam.Claim) bool {
+		name, isAttribute := strings.CutPrefix(c.From, iam.AttributeSource)
+		return isAttribute && old.Attributes[name] != next.Attributes[name]
+	}
+	return slices.ContainsFunc(access.APIs(r), func(api iam.Client) bool { return slices.ContainsFunc(api.Claims, hasChanged) })
 }
 
 // mayChangeAPIClaims tells whether a command must be confirmed like a revocation, because an API may be told another

@@ -182,6 +182,28 @@ func TestSitesHearOfEveryLossOfAClient(t *testing.T) {
 	}
 }
 
+func TestSitesHearOfAChangedLimit(t *testing.T) {
+	m := peopled(t)
+	m.do(feedSource())
+	m.do(&PutSite{Site: siteRow(0, "ship")})
+
+	api := program(2, "trades")
+	api.Protocol, api.Audiences = iam.ProtocolAPI, []string{"https://trades.example"}
+	api.Claims = []iam.Claim{{Name: "limit", From: "attributes.limit"}}
+	m.do(&CreateClient{Client: api})
+
+	for _, attribute := range []string{"desk", "limit"} {
+		u := m.userOf(person(2, "bob").ID)
+		u.Attributes = map[string]string{attribute: "5"}
+		m.do(&UpdateUser{User: u})
+		m.view(func(r *store.Reader) {
+			if told := r.Withdrawal(u.ID).Index == m.index; told != (attribute == "limit") {
+				t.Errorf("told: %t, after a change of %s", told, attribute)
+			}
+		})
+	}
+}
+
 func TestEndingAWorkloadRevokesItsTokens(t *testing.T) {
 	m := peopled(t)
 	m.do(&UpdateClient{Client: changedRow(m.client(), func(c *iam.Client) {

@@ -179,7 +179,8 @@ func narrowedBy(m Meta, before, after *store.Reader, written any) (subject iam.I
 	case iam.User:
 		old, existed := before.User(row.ID)
 		gains := lacks(old.Roles, row.Roles) || lacks(old.Groups, row.Groups) || (row.Superuser && !old.Superuser)
-		return row.ID, existed && gains && heldAtSites(after, row).exceeds(heldAtSites(before, old))
+		isHeldMore := gains && heldAtSites(after, row).exceeds(heldAtSites(before, old))
+		return row.ID, existed && (isHeldMore || changesAttributeOfAPI(after, &old, &row))
 	case iam.Group:
 		old, existed := before.Group(row.ID)
 		member := iam.User{Groups: []iam.ID{row.ID}}

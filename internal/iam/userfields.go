@@ -149,6 +149,9 @@ var attributesOfUser = textWith(func(u *User) *map[string]string { return &u.Att
 	}).
 	narrowedBy(func(u, wanted *User) { u.Profile = u.NarrowedTo(wanted.Profile) })
 
+// AttributesDiffer reports whether two users have different attributes.
+func AttributesDiffer(a, b *User) bool { return !maps.Equal(a.Attributes, b.Attributes) }
+
 var suspensionOfUser = ordered(IsRestriction, func(u *User) *Suspension { return &u.Suspension },
 	func(old, next Suspension) bool { return old.By == 0 && next.By != 0 })
 
