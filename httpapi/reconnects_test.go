@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/ops/doctor"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestDoctorNamesACallerThatReconnects(t *testing.T) {
@@ -34,6 +35,9 @@ func TestDoctorNamesACallerThatReconnects(t *testing.T) {
 	}
 
 	check(s.makeClient(`{"client_id":"script","name":"script"}`), 200, 1)
+	// A check is counted after its answer has been sent.
+	testwait.Until(t, "the last check is counted", func() bool { return s.server.ReconnectingCallers() != nil })
+
 	findings := get[api.Checkup](s.stack, s.asRoot(fetch("/admin/doctor"))).Findings
 	at := slices.IndexFunc(findings, func(f api.Finding) bool { return f.Code == "callers_reconnect" })
 	if at < 0 || !slices.Equal(findings[at].Subjects, []string{"script at 127.0.0.1"}) {
