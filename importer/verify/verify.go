@@ -189,9 +189,9 @@ func (v *verifier) compared(id string, f findings) {
 func (v *verifier) here(kind iam.ImportKind, id iam.ID) {
 	v.kind.Cluster++
 	record, brought := v.now.Imported(kind, id)
-	if !brought && v.names[id] != "" { // the source may have given it another ID
+	if v.names[id] != "" { // the source may have given it another ID, whose record then counts
 		record = v.records.Of(kind, id)
-		brought = !record.ID.IsZero() && !record.Adopted
+		brought = brought || (!record.ID.IsZero() && !record.Adopted)
 	}
 	if brought && v.otherImports(record.Source) && !v.o.Strict {
 		brought = false
