@@ -43,12 +43,10 @@ func followImportBeforeWrite(tx *store.Tx, m Meta, old, u iam.User, c cause) {
 	}
 }
 
-// followRoleDeletionBeforeWrite withdraws no application.
+// followRoleDeletionBeforeWrite withdraws no application. It tests no version, because changeUser would do the same.
 func followRoleDeletionBeforeWrite(tx *store.Tx, m Meta, old, u iam.User) {
-	if !m.Version.Has(iam.OneWayToChange) {
-		endLostLogins(tx, m, old, u, nil)
-		keepPastAccess(tx, m, accessOfUser(old))
-	}
+	endLostLogins(tx, m, old, u, nil)
+	keepPastAccess(tx, m, accessOfUser(old))
 }
 
 // followFeedAfterKeys comes after the fed passkeys and SSH keys. It calls between before the audit entries.

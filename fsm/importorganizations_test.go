@@ -43,6 +43,34 @@ func TestSimplifiedNameJoinsNoTwoCompanies(t *testing.T) {
 	}
 }
 
+func TestKeyDoesNotMeanAnotherCompanysTitle(t *testing.T) {
+	s := importInto(withOrganizations(t))
+	uta, sam := theirs(31, "uta", "hash"), theirs(32, "sam", "hash")
+	uta.Organization = &NamedOrganization{ID: ImportedOrganizationID("k1"), Key: "k1", Name: "alpha", Title: "Alpha"}
+	sam.Organization = &NamedOrganization{ID: ImportedOrganizationID("alpha"), Key: "alpha", Name: "beta", Title: "Beta"}
+	s.bring(people(uta))
+	s.bring(people(sam))
+
+	first, second := s.account(uta.User.ID).Organization, s.account(sam.User.ID).Organization
+	if first.IsZero() || second.IsZero() || first == second {
+		t.Errorf("the people of two companies are in %v and %v", first, second)
+	}
+}
+
+func TestImportCreatesAnOrganizationsOwnGroup(t *testing.T) {
+	s := importInto(withOrganizations(t))
+	row := ofCompany(theirs(31, "uta", "hash"), "bolt", "bolt")
+	row.Groups = []string{"org/bolt/Buyers"}
+	s.bring(people(row))
+
+	s.view(func(r *store.Reader) {
+		group, _ := r.GroupByName("org/bolt/Buyers")
+		if u, _ := r.User(row.User.ID); group.Organization != boltID || !u.IsMember(group.ID) {
+			t.Errorf("the group is %+v, and the user is in %v", group, u.Groups)
+		}
+	})
+}
+
 func TestImportedMoveEndsThePasswordForSites(t *testing.T) {
 	s := importInto(withOrganizations(t))
 	s.addSite()

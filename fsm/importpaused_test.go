@@ -50,6 +50,21 @@ func TestRoleKeepsItsOwnScopesThroughAChangedRow(t *testing.T) {
 	wantScopes("read:b", "read:c")
 }
 
+func TestRoleKeepsItsOwnScopesWhenItsRowGetsTheFirst(t *testing.T) {
+	s := importInto(peopled(t))
+	s.bring(ImportBatch{Scopes: []iam.Scope{{ID: id('S', 1), Name: "read:a"}, {ID: id('S', 2), Name: "read:b"}}})
+	s.bring(clerkRow(1))
+
+	role := stored(s.machine, (*store.Reader).Role, id('R', 1))
+	role.Scopes = []iam.ID{id('S', 1)}
+	s.do(&PutRole{Role: role, IfVersion: role.Version})
+
+	s.bring(clerkRow(1, "read:b"))
+	if got := stored(s.machine, (*store.Reader).Role, role.ID).Scopes; len(got) != 2 {
+		t.Errorf("the role has the scopes %v", got)
+	}
+}
+
 func TestPausedRoleComesBackWhole(t *testing.T) {
 	s, wantScopes := withClerk(t)
 	last := 1
