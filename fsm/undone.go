@@ -211,7 +211,7 @@ func endRestoreSuspension(tx *store.Tx, m Meta, last iam.UndoneChange) {
 		setOrganizationDisabled(tx, m, o, false)
 	}
 
-	if p, exists := providerOfUndone(tx, m, last); exists && last.Enables {
+	if p, exists := tx.Provider(last.Subject); exists && last.Enables {
 		setProviderDisabled(tx, m, p, false)
 	}
 }

@@ -43,10 +43,12 @@ func repeatForProvider(tx *store.Tx, m Meta, p iam.Provider, change *iam.UndoneC
 	return nil
 }
 
-// providerOfUndone returns the provider that a change is about. Until the rule is in force, settling leaves it disabled.
-func providerOfUndone(tx *store.Tx, m Meta, change iam.UndoneChange) (iam.Provider, bool) {
-	if !m.Version.Has(iam.OneWayToChange) {
-		return iam.Provider{}, false
+// needsVersion knows that only this release lists a change that suspends a provider. A restore activates its version first.
+func (c *ListUndoneChanges) needsVersion() uint64 {
+	for _, change := range c.Changes {
+		if change.SubjectType == iam.SubjectProvider && change.Suspends() {
+			return uint64(iam.OneWayToChange)
+		}
 	}
-	return tx.Provider(change.Subject)
+	return 0
 }

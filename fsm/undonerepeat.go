@@ -18,7 +18,7 @@ func repeatChange(tx *store.Tx, m Meta, change *iam.UndoneChange) error {
 	if o, exists := tx.Organization(change.Subject); exists {
 		return repeatForOrganization(tx, m, o, change)
 	}
-	if p, exists := providerOfUndone(tx, m, *change); exists {
+	if p, exists := tx.Provider(change.Subject); exists {
 		return repeatForProvider(tx, m, p, change)
 	}
 	return nil
