@@ -190,7 +190,8 @@ const steps = {
 		await page.getByRole("searchbox").fill(request);
 		await page.getByRole("link", { name: /bruno\.okafor could not sign in to wiki ?\. The person has none of the roles or groups/ }).click();
 		await page.getByRole("link", { name: "Explain this person's access" }).click();
-		await card(page, "Why was this refused?").getByText("bruno.okafor can't use wiki. The application allows only certain roles and groups, and the user has none").waitFor();
+		await card(page, "Why was this refused?").getByText("bruno.okafor can't use wiki.").waitFor();
+		await card(page, "Why was this refused?").getByText("Not allowed here: The application allows only certain roles and groups, and the user has none").waitFor();
 		await openTab(page, "Access");
 		await card(page, "People with access").getByRole("link", { name: "Ada Okafor" }).click();
 		await card(page, "Why was this refused?").getByText("開発部 Backend → Engineering").waitFor();
