@@ -369,7 +369,17 @@ func (y *syncer) updated(ctx context.Context, since time.Time) error {
 }
 
 func (p *request) addAllGroups(ctx context.Context) error {
+	isNew := func(group *source.Row) bool {
+		key, _ := group.Value("id")
+		_, isSent := p.y.seen.rows[source.RowID{Kind: schema.Groups.Kind, ID: p.y.source.Tables[schema.Groups].ClusterID(key)}]
+		return !isSent
+	}
+
 	all, err := p.y.read.AllGroupsWithRetries(ctx)
+	if err == nil && slices.ContainsFunc(all, isNew) { // it may have the name of a group that is gone
+		err = p.y.pauseAbsent(ctx, schema.Groups)
+	}
+
 	for i := 0; err == nil && i < len(all); i++ {
 		err = p.add(ctx, all[i])
 	}
