@@ -371,7 +371,8 @@ func (y *syncer) updated(ctx context.Context, since time.Time) error {
 func (p *request) addAllGroups(ctx context.Context) error {
 	isNew := func(group *source.Row) bool {
 		key, _ := group.Value("id")
-		_, isSent := p.y.seen.rows[source.RowID{Kind: schema.Groups.Kind, ID: p.y.source.Tables[schema.Groups].ClusterID(key)}]
+		id := p.y.source.Tables[schema.Groups].ClusterID(key)
+		_, isSent := p.y.seen.rows[source.RowID{Kind: schema.Groups.Kind, ID: id}]
 		return !isSent
 	}
 
