@@ -50,6 +50,9 @@ type ImportPartial struct {
 	// Whether the import was chosen by `matches`, and not by its name. A username then doesn't identify a user if both the email address
 	// and the password hash differ.
 	Recognized bool `json:"recognized,omitempty"`
+	// Whether a recognized file's name differs from the import's in more than numbers. It may be another list, so its
+	// rows can't enable a user, extend an account or replace a password.
+	OtherName bool `json:"other_name,omitempty"`
 	// The email addresses that the source has for several users. Such a row is refused unless its user already has the address.
 	SharedEmails []string `json:"shared_emails,omitempty"`
 	// Set to true if more rows follow. A user who needs the username or email address of another user of this import is then left out, and

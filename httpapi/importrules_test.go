@@ -186,6 +186,21 @@ func TestSecondListOverrulesNothing(t *testing.T) {
 	}
 }
 
+func TestListWithAnotherNameEnablesNoLeaver(t *testing.T) {
+	const header, colleague = "username,email,is_active\n", "\np1,p1@x.example,yes"
+
+	s := newStack(t)
+	for _, step := range []struct{ file, says, want string }{
+		{"staff-2027-01-08.csv", "no", "false []"},
+		{"canteen.csv", "yes", "false []"},
+		{"Staff 2027-01-09.csv", "yes", "true []"},
+		{"corrected.csv", "no", "false []"},
+	} {
+		s.sendFile(fileOf(step.file, header+"p0,p0@x.example,"+step.says+colleague))
+		s.wantStandings(map[string]string{"p0": step.want, "p1": "true []"})
+	}
+}
+
 func TestFileOfAnotherCustomerMovesNobody(t *testing.T) {
 	const header = "username,email,org_name\n"
 

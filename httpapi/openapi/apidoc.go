@@ -836,6 +836,7 @@ var apiDoc = map[string]string{
 	"ImportPartial.ids_count_lines":                      "Whether the users' external IDs only count the lines of the file. They then don't identify a user by themselves.",
 	"ImportPartial.lookup":                               "Up to 2,000 users who are only looked up, for the fields `matches` and `user_ids` of the response.",
 	"ImportPartial.may_postpone":                         "Set to true if more rows follow. A user who needs the username or email address of another user of this import is then left out, and listed in `postponed`.",
+	"ImportPartial.other_name":                           "Whether a recognized file's name differs from the import's in more than numbers. It may be another list, so its rows can't enable a user, extend an account or replace a password.",
 	"ImportPartial.recognized":                           "Whether the import was chosen by `matches`, and not by its name. A username then doesn't identify a user if both the email address and the password hash differ.",
 	"ImportPartial.refused":                              "The number of rows that you left out of this batch because they were unreadable. Keystone adds this number to the import's count of refused rows.",
 	"ImportPartial.shared_emails":                        "The email addresses that the source has for several users. Such a row is refused unless its user already has the address.",

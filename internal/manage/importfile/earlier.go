@@ -6,7 +6,9 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -92,7 +94,19 @@ func (f *parsedFile) recognize(ctx context.Context, to Cluster) error {
 	}
 
 	if matches[f.source] == 0 && 2*known > len(f.sample.chosen()) {
+		f.hasOtherName = !isNamedAlike(f.source, best)
 		f.source, f.isRecognized = best, true
 	}
 	return err
+}
+
+// changingParts matches what differs between the imports of one list's nightly files: numbers, and the digest of sourceOf.
+var changingParts = regexp.MustCompile(`-[0-9a-f]{8}$|[^a-z]`)
+
+// isNamedAlike tells whether two imports' names have letters, and the same ones.
+func isNamedAlike(a, b string) bool {
+	letters := func(source string) string {
+		return changingParts.ReplaceAllString(strings.ToLower(strings.TrimPrefix(source, sourcePrefix)), "")
+	}
+	return letters(a) != "" && letters(a) == letters(b)
 }

@@ -78,6 +78,8 @@ type parsedFile struct {
 	detectedOrganization bool
 	// isRecognized says that source is the import that has the most of the file's people, not the file's own name.
 	isRecognized bool
+	// hasOtherName is for api.ImportPartial.
+	hasOtherName bool
 	survey
 }
 

@@ -313,6 +313,7 @@ func (r *run) send(ctx context.Context, place string) error {
 	partial.DetectedOrganization = r.file.detectedOrganization
 	partial.IDsCountLines = r.file.idsCountLines
 	partial.Recognized = r.file.isRecognized
+	partial.OtherName = r.file.hasOtherName
 	partial.MayPostpone = r.continues && !r.hasReadAll && !r.o.DryRun
 	request.Partial = &partial
 

@@ -1,6 +1,7 @@
 package importmerge
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -30,12 +31,13 @@ func (p *partialBatch) whyListIsRefused(a account, u *api.ImportUser, uuid strin
 			"give the import another name. If this is the same person, first change the address in Keystone"
 	}
 
-	isOtherList := a.record.Source != p.source || (p.Recognized && a.hasIDBeyond(u, uuid))
-	if !isOtherList {
-		return ""
+	var change string
+	switch {
+	case a.record.Source != p.source || (p.Recognized && a.hasIDBeyond(u, uuid)):
+		change = cmp.Or(p.changeThatLetsIn(a, u), p.changeOfMemberships(a, u))
+	case p.OtherName: // a correction, or another list of the same people
+		change = p.changeThatLetsIn(a, u)
 	}
-
-	change := p.overrulingChange(a, u)
 	if change == "" {
 		return ""
 	}
@@ -50,8 +52,8 @@ func (p *partialBatch) whyListIsRefused(a account, u *api.ImportUser, uuid strin
 		". Make that change in Keystone, or import this row with --name " + name
 }
 
-// overrulingChange describes a change of the row that only the account's own list may make, or returns "".
-func (p *partialBatch) overrulingChange(a account, u *api.ImportUser) string {
+// changeThatLetsIn describes how the row would open the account, or returns "".
+func (p *partialBatch) changeThatLetsIn(a account, u *api.ImportUser) string {
 	setsEndOfBan := !u.DisabledUntil.IsZero() && !u.DisabledUntil.Equal(a.DisabledUntil.Std())
 	endsLater := u.ExpiresAt.IsZero() || u.ExpiresAt.After(a.ExpiresAt.Std())
 
@@ -62,6 +64,13 @@ func (p *partialBatch) overrulingChange(a account, u *api.ImportUser) string {
 		return "extend the account"
 	case a.hasOtherHash(u):
 		return "replace the password"
+	}
+	return ""
+}
+
+// changeOfMemberships describes how the row would move the account or take a membership away, or returns "".
+func (p *partialBatch) changeOfMemberships(a account, u *api.ImportUser) string {
+	switch {
 	case NamedOrganization(u.UserDetails).MovesSince(a.record):
 		return "change the organization"
 	case p.sourceHas["groups"] && p.dropsGroup(a, u):
