@@ -1,5 +1,5 @@
 #!/bin/sh
-# Signs a file by ssh-keygen, which every system has that can verify it (docs/design/build.md). The key is an Ed25519 key
+# Signs a file by ssh-keygen, which every system has that can verify it (deploy/DESIGN.md). The key is an Ed25519 key
 # of OpenSSH: a file named by KEYSTONE_SIGNING_KEY_FILE, or the key itself in KEYSTONE_SIGNING_KEY. Without one a key is
 # made, used once and thrown away, which proves nothing about who made the file.
 #

@@ -5,5 +5,5 @@ import "embed"
 
 // Files are the pages, as they lie in this folder, with their pictures.
 //
-//go:embed *.md connect design examples images integrations move people performance reference releases run sites start
+//go:embed *.md connect examples images integrations move people performance reference releases run sites start
 var Files embed.FS

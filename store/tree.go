@@ -2,7 +2,7 @@ package store
 
 import "github.com/tidwall/btree"
 
-// tree is a B-tree in memory. It is an interface so that importing packages don't compile the tree again; see docs/design/build.md.
+// tree is a B-tree in memory. It is an interface so that importing packages don't compile the tree again; see deploy/DESIGN.md.
 type tree[T any] interface {
 	Get(like T) (T, bool)
 	Set(item T) (old T, replaced bool)

@@ -31,7 +31,7 @@ type Limiter struct {
 	shared map[sharedKey]*Window // made when the memory was first full; at most sharedWindows for each limit
 }
 
-// windowCache is an otter.Cache. It is an interface so that importing packages don't compile the cache again; see docs/design/build.md.
+// windowCache is an otter.Cache. It is an interface so that importing packages don't compile the cache again; see deploy/DESIGN.md.
 type windowCache interface {
 	EstimatedSize() int
 	CleanUp()

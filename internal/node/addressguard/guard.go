@@ -1,6 +1,6 @@
 // Package addressguard keeps the shared address off a machine with a closed firewall. keepalived takes the address whenever it hears
 // nobody, and its announcements still get out. So the nodes compare notes over the cluster port, and keepalived's check asks for the
-// result. See docs/design/cluster.md.
+// result. See cluster/DESIGN.md.
 package addressguard
 
 import (

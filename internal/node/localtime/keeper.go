@@ -1,5 +1,5 @@
 // Package localtime gives the machines of a cluster one time without a time server. The nodes compare their clocks over the cluster
-// port, and each offers the result to the chronyd on its machine, which alone may set the clock. See docs/design/leases.md.
+// port, and each offers the result to the chronyd on its machine, which alone may set the clock. See internal/lease/DESIGN.md.
 package localtime
 
 import (

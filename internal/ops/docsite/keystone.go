@@ -13,7 +13,7 @@ func Keystone() (map[string][]byte, error) {
 			"sites/":              "site center feed",
 		},
 		LookupLists: []string{"commands.md", "configuration.md", "metrics.md"},
-		Unsearched:  []string{"architecture.md", "design/", "releases/"},
+		Unsearched:  []string{"architecture.md", "releases/"},
 		Partial:     true,
 	}.Build()
 }

@@ -8,7 +8,7 @@
 // can't admit a full limit again. If any node refuses the request, the others remove it from their counts.
 //
 // A node that can't reach a majority admits only its share, which is the limit divided by the number of members. It
-// counts those requests in the same windows. docs/design/rate-limits.md explains what this does and does not guarantee.
+// counts those requests in the same windows. internal/ratelimit/DESIGN.md explains what this does and does not guarantee.
 //
 // The package has no network code. It is given a function that asks another node, so its tests can quickly simulate
 // partitions, crashes and wrong clocks.

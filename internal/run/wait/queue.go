@@ -32,7 +32,7 @@ const (
 )
 
 // Queue limits how much work of one kind runs at once, and gives its places to callers who will still be there for the
-// answer. docs/design/overload.md explains the rules. Set the fields before the first call.
+// answer. internal/run/wait/DESIGN.md explains the rules. Set the fields before the first call.
 type Queue struct {
 	Places     int
 	MaxWaiting int

@@ -2,7 +2,7 @@ package view
 
 import "github.com/puzpuzpuz/xsync/v4"
 
-// concurrentMap is an xsync.Map. It is an interface so that importing packages don't compile the map again; see docs/design/build.md.
+// concurrentMap is an xsync.Map. It is an interface so that importing packages don't compile the map again; see deploy/DESIGN.md.
 type concurrentMap[K comparable, V any] interface {
 	Load(key K) (V, bool)
 	Store(key K, value V)

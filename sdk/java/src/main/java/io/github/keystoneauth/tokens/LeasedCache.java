@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 
 /**
  * The caller's side of the lease protocol, without the requests. The rules are in
- * docs/design/caller-leases.md. Changes are synchronized, and checks take no lock.
+ * internal/lease/callers.md. Changes are synchronized, and checks take no lock.
  */
 final class LeasedCache {
   /** A larger answer takes several places, so that the cache's size bounds its memory. */
