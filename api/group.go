@@ -17,9 +17,13 @@ type Group struct {
 	Protected bool `json:"protected"`
 	// The names of the groups that manage this group. Their members may add people to this group and remove people from it.
 	ManagedBy []string `json:"managed_by"`
-	// Whether people can ask to join this group when an application denies them access. The group's managers approve or decline each
-	// request.
+	// Whether people can ask to join this group, on their account page or when an application denies them access. The group's
+	// managers approve or decline each request.
 	AllowRequests bool `json:"allow_requests"`
+	// Whether nobody may approve, add, extend or invite themselves. Only the operator is exempt.
+	RequireSecondPerson bool `json:"require_second_person"`
+	// The longest time for which a membership can be given, in seconds. 0 means no limit.
+	MaxMembership int64 `json:"max_membership"`
 	// The name of the organization whose accounts alone can be members. It follows from the group's name.
 	Organization string `json:"organization,omitzero"`
 	// The number of direct members. Counting stops at 10000.
@@ -55,9 +59,13 @@ type GroupSpec struct {
 	Protected Patch[bool] `json:"protected,omitzero"`
 	// The names of the groups that manage this group. Their members may add people to this group and remove people from it.
 	ManagedBy Patch[[]string] `json:"managed_by,omitzero"`
-	// Whether people can ask to join this group when an application denies them access. The group's managers approve or decline each
-	// request.
+	// Whether people can ask to join this group, on their account page or when an application denies them access. The group's
+	// managers approve or decline each request.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
+	// Whether nobody may approve, add, extend or invite themselves. Only the operator is exempt.
+	RequireSecondPerson Patch[bool] `json:"require_second_person,omitzero"`
+	// The longest time for which a membership can be given, in seconds. 0 means no limit.
+	MaxMembership Patch[int64] `json:"max_membership,omitzero"`
 	// The name of the group on Linux hosts. You can't use a value that another group has or ever had. To set this field, you need all
 	// administrative scopes. Null leaves the name unchanged.
 	PosixName Patch[string] `json:"posix_name,omitzero"`
@@ -126,9 +134,13 @@ type ImportGroup struct {
 	// The groups that manage this group, identified by their IDs in the other system. Names would not work here, because a managing group
 	// may be imported after this group.
 	ManagerIDs []string `json:"manager_ids,omitempty"`
-	// Whether people can ask to join this group when an application denies them access. The group's managers approve or decline each
-	// request.
-	AllowRequests bool      `json:"allow_requests,omitempty"`
+	// Whether people can ask to join this group, on their account page or when an application denies them access. The group's
+	// managers approve or decline each request.
+	AllowRequests bool `json:"allow_requests,omitempty"`
+	// Whether nobody may approve, add, extend or invite themselves. Only the operator is exempt.
+	RequireSecondPerson bool `json:"require_second_person,omitempty"`
+	// The longest time for which a membership can be given, in seconds. 0 means no limit.
+	MaxMembership int64     `json:"max_membership,omitempty"`
 	Provisioned   bool      `json:"provisioned,omitempty"` // Whether a directory created the group through SCIM.
 	CreatedAt     time.Time `json:"created_at,omitzero"`
 	UpdatedAt     time.Time `json:"updated_at,omitzero"`

@@ -291,6 +291,8 @@ func (f feeding) putGroup(row iam.FedGroup, memo *iam.FedRow) {
 		Protected:     row.Protected,
 		ManagedBy:     iam.SortedIDs(row.ManagedBy),
 		AllowRequests: row.AllowRequests,
+		SecondPerson:  row.SecondPerson,
+		MaxMembership: row.MaxMembership,
 		Organization:  row.Organization,
 		Fed:           true,
 		CreatedAt:     f.since(old.CreatedAt),

@@ -235,6 +235,8 @@ var groupDetails = details[iam.Group]{
 	func(to, from *iam.Group) { to.Protected = from.Protected },
 	func(to, from *iam.Group) { to.ManagedBy = from.ManagedBy },
 	func(to, from *iam.Group) { to.AllowRequests = from.AllowRequests },
+	func(to, from *iam.Group) { to.SecondPerson = from.SecondPerson },
+	func(to, from *iam.Group) { to.MaxMembership = from.MaxMembership },
 }
 
 // holdAfterImport turns the help desk's hold into an administrator's hold if the source has disabled the person too,

@@ -24,6 +24,10 @@ func narrowedGroup(g, wanted iam.Group) iam.Group {
 	g.ManagedBy = commonIDs(g.ManagedBy, wanted.ManagedBy)
 	g.Protected = g.Protected || wanted.Protected
 	g.AllowRequests = g.AllowRequests && wanted.AllowRequests
+	g.SecondPerson = g.SecondPerson || wanted.SecondPerson
+	if iam.EndsLater(iam.Time(g.MaxMembership), iam.Time(wanted.MaxMembership)) {
+		g.MaxMembership = wanted.MaxMembership
+	}
 	return g
 }
 

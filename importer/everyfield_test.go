@@ -348,6 +348,8 @@ func sampleRows(r *rand.Rand, n int) []any {
 			ID:            inner,
 			Name:          name("/team/"),
 			AllowRequests: n%2 == 0,
+			SecondPerson:  n%2 == 0,
+			MaxMembership: 3650 * 86_400,
 			Parents:       []iam.ID{outer},
 			CreatedAt:     at(),
 			UpdatedAt:     at(),

@@ -247,7 +247,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"APIKeysChanged.ids": []string{"0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d"}, "APIKey.suspended": leftOut{},
 	"APIKey.name": "Nightly export", "APIKey.scopes": []string{"read:orders"}, "APIKey.key": "ksk_…", "APIKey.application": leftOut{},
 	"delivery": "queued", "setup_link_delivery": "queued", "delivery_problem": "The mail server was unreachable, or it temporarily refused the email.", "UnsentEmail.purpose": "setup_link",
-	"managed_by": []string{}, "allow_requests": false, "manager_ids": leftOut{}, "code_url": "https://auth.example.com/join", "SetupLink.code": shortCode, "ImportInvitation.code": shortCode,
+	"managed_by": []string{}, "allow_requests": false, "require_second_person": false, "max_membership": 0, "manager_ids": leftOut{}, "code_url": "https://auth.example.com/join", "SetupLink.code": shortCode, "ImportInvitation.code": shortCode,
 	"GroupInvitationRequest.groups": []string{"Sales Team"}, "GroupInvitation.groups": []string{"Sales Team"}, "GroupInvitationRequest.note": "Open day", "GroupInvitation.note": "Open day",
 	"max_uses": 20, "uses": 3, "GroupInvitationRequest.expires_in": 86400, "GroupInvitation.made_by": "ada", "GroupInvitation.code": shortCode,
 	"GroupInvitation.url": "https://auth.example.com/join?token=…", "GroupInvitation.qr_svg": "<svg>…</svg>", "GroupInvitationRequest.until": leftOut{}, "AccessApproval.until": leftOut{},

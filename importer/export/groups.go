@@ -102,21 +102,23 @@ func (s *State) groupRows(yield func([]any) bool) {
 	for g := range GroupKind.All(s) {
 		provider, _ := s.Provider(g.Provider)
 		details := schema.JSONText(api.ImportGroup{
-			ID:            g.ID.String(),
-			Name:          g.Name,
-			Description:   g.Description,
-			Roles:         SortedNames(g.Roles, s.roleName),
-			Parents:       SortedNames(g.Parents, s.GroupName),
-			Provider:      provider.Name,
-			ExternalID:    g.ExternalID,
-			Protected:     g.Protected,
-			Provisioned:   g.Provisioned,
-			CreatedAt:     g.CreatedAt.Std(),
-			UpdatedAt:     g.UpdatedAt.Std(),
-			ManagerIDs:    s.ManagerIDs(g),
-			AllowRequests: g.AllowRequests,
-			Organization:  s.OrganizationOfGroup(g.ID),
-			Posix:         s.PosixOf(g.ID),
+			ID:                  g.ID.String(),
+			Name:                g.Name,
+			Description:         g.Description,
+			Roles:               SortedNames(g.Roles, s.roleName),
+			Parents:             SortedNames(g.Parents, s.GroupName),
+			Provider:            provider.Name,
+			ExternalID:          g.ExternalID,
+			Protected:           g.Protected,
+			Provisioned:         g.Provisioned,
+			CreatedAt:           g.CreatedAt.Std(),
+			UpdatedAt:           g.UpdatedAt.Std(),
+			ManagerIDs:          s.ManagerIDs(g),
+			AllowRequests:       g.AllowRequests,
+			RequireSecondPerson: g.SecondPerson,
+			MaxMembership:       g.MaxMembership,
+			Organization:        s.OrganizationOfGroup(g.ID),
+			Posix:               s.PosixOf(g.ID),
 		})
 		if !yield([]any{[16]byte(g.ID), g.Name, depthOf(g.ID), details}) {
 			return

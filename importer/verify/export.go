@@ -32,6 +32,8 @@ func (v *verifier) group(s *api.ImportGroup, here *iam.Group) (f findings) {
 	differ("protected", !s.Protected, s.Protected != here.Protected)
 	differ("managed_by", len(s.ManagerIDs) == 0, !slices.Equal(v.localGroupIDs(s.ManagerIDs), v.now.ManagerIDs(*here)))
 	differ("allow_requests", !s.AllowRequests, s.AllowRequests != here.AllowRequests)
+	differ("require_second_person", !s.RequireSecondPerson, s.RequireSecondPerson != here.SecondPerson)
+	differ("max_membership", s.MaxMembership == 0, s.MaxMembership != here.MaxMembership)
 	differ("organization", s.Organization == nil, !reflect.DeepEqual(s.Organization, v.now.OrganizationOfGroup(here.ID)))
 	differ("provider", s.Provider == "", s.Provider != provider.Name)
 	differ("external_id", s.ExternalID == "", s.ExternalID != here.ExternalID)

@@ -144,6 +144,9 @@ type FedGroup struct {
 	ManagedBy     []ID `cbor:"410,keyasint,omitempty"`
 	AllowRequests bool `cbor:"411,keyasint,omitempty"`
 
+	SecondPerson  bool  `cbor:"420,keyasint,omitempty" since:"12"`
+	MaxMembership int64 `cbor:"421,keyasint,omitempty" since:"12"`
+
 	Posix PosixChoice `cbor:"600,keyasint,omitzero"`
 
 	Organization ID `cbor:"401,keyasint,omitzero"` // as in Group

@@ -28,6 +28,10 @@ type Group struct {
 	ManagedBy []ID `cbor:"401,keyasint,omitempty"`
 	// AllowRequests lets people ask the managers for a membership.
 	AllowRequests bool `cbor:"410,keyasint,omitempty"`
+	// SecondPerson means that nobody may give themselves this group's access, or extend it.
+	SecondPerson bool `cbor:"420,keyasint,omitempty" since:"12"`
+	// MaxMembership is the longest time for which a membership can be given, in seconds. 0 means no limit.
+	MaxMembership int64 `cbor:"421,keyasint,omitempty" since:"12"`
 	// Organization is the one whose accounts alone can be members, or zero. It never changes.
 	Organization ID `cbor:"350,keyasint,omitzero"`
 }
@@ -45,6 +49,9 @@ const (
 	MaxGroupRoles    = 100
 	MaxGroupsOfUser  = 1000 // direct memberships of one user
 	MaxGroupKey      = 1000 // characters of ExternalID, which may be a DN
+
+	shortestMaxMembership = 60 // seconds
+	longestMaxMembership  = 3650 * 86_400
 )
 
 // GroupMark comes before the name of a group in claims where the name alone would pass for a role. No role can have a slash.
@@ -90,11 +97,16 @@ func (g Group) Check() error {
 		when(len(g.Roles) > MaxGroupRoles, "roles", "must have at most %d entries", MaxGroupRoles),
 		when(len(g.Parents) > MaxGroupParents, "parents", "must have at most %d entries", MaxGroupParents),
 		when(len(g.ManagedBy) > MaxGroupManagers, "managed_by", "must have at most %d entries", MaxGroupManagers),
+		when(g.MaxMembership != 0 && (g.MaxMembership < shortestMaxMembership || g.MaxMembership > longestMaxMembership),
+			"max_membership", "must be from 60 seconds to 3650 days, or 0 for no limit"),
 		when(!g.Provider.IsZero() && g.ExternalID == "", "external_id", "must be set for a group that comes from an identity provider. Use the name or ID that the identity provider uses for the group"),
 	)
 }
 
-var changesMembers = Need{ScopeAdminRoles, "changes the permissions of the group's members", InsufficientScope}
+var (
+	changesMembers  = Need{ScopeAdminRoles, "changes the permissions of the group's members", InsufficientScope}
+	decidesOnGrants = Need{ScopeAdminRoles, "decides how memberships are given", InsufficientScope}
+)
 
 // GroupFields classifies the fields of an existing group. Package resource checks the access that a change gives or
 // takes away.
@@ -117,6 +129,8 @@ var GroupFields = Fields[Group]{
 		Name:  "allow_requests",
 		Needs: Need{ScopeAdminRoles, "lets every user ask to join the group", InsufficientScope},
 	},
+	{Go: "SecondPerson", Name: "require_second_person", Needs: decidesOnGrants},
+	{Go: "MaxMembership", Name: "max_membership", Needs: decidesOnGrants},
 	{Go: "ID"},
 	{Go: "Provisioned"},
 	{Go: "Organization"},

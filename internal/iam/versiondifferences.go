@@ -32,6 +32,10 @@ const MembershipsNeedRules VersionRule = 12
 // KeysOutlastSignInChanges means that removing a client's redirect URI or grant type ends none of people's keys for it.
 const KeysOutlastSignInChanges VersionRule = 12
 
+// GrantsAreAccountable means that a group can require a second person and limit the length of memberships, and that the
+// audit log has the reason of a request or a grant.
+const GrantsAreAccountable VersionRule = 12
+
 // Outsiders
 
 // OutsidersHaveOwnAudience means that every node understands the audiences of ToOutsiderAudiences.

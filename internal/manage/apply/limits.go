@@ -73,6 +73,8 @@ var roleLimits = []limit[iam.Role]{
 
 var groupLimits = []limit[iam.Group]{
 	switchLimit("protected", func(g iam.Group) bool { return g.Protected }),
+	switchLimit("require_second_person", func(g iam.Group) bool { return g.SecondPerson }),
+	{"max_membership", "0", func(old, next iam.Group) bool { return old.MaxMembership != 0 && next.MaxMembership == 0 }},
 }
 
 var providerLimits = []limit[iam.Provider]{

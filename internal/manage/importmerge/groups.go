@@ -22,7 +22,7 @@ func (in *incomingBatch) group(id iam.ID, g api.ImportGroup) fsm.ImportedGroup {
 		UpdatedAt:   iam.TimeOf(g.UpdatedAt),
 	}
 
-	row.AllowRequests = g.AllowRequests
+	row.AllowRequests, row.SecondPerson, row.MaxMembership = g.AllowRequests, g.RequireSecondPerson, g.MaxMembership
 	for _, text := range g.ManagerIDs {
 		if managers, err := iam.ParseID(text); err == nil { // an invalid ID is ignored, like an ID that no group has
 			row.ManagedBy = append(row.ManagedBy, managers)

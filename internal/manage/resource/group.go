@@ -31,15 +31,17 @@ func GroupByKey(r *store.Reader, key string) (iam.Group, bool) {
 func GroupSpec(r *store.Reader, g iam.Group) api.GroupSpec {
 	provider, _ := r.Provider(g.Provider)
 	return withChosenPosix(r, g, api.GroupSpec{
-		Name:          api.To(g.Name),
-		Description:   api.To(g.Description),
-		Provider:      api.To(provider.Name),
-		ExternalID:    api.To(g.ExternalID),
-		Roles:         api.To(access.RoleNames(r, g.Roles)),
-		Parents:       api.To(access.GroupNames(r, g.Parents)),
-		Protected:     api.To(g.Protected),
-		ManagedBy:     api.To(access.GroupNames(r, g.ManagedBy)),
-		AllowRequests: api.To(g.AllowRequests),
+		Name:                api.To(g.Name),
+		Description:         api.To(g.Description),
+		Provider:            api.To(provider.Name),
+		ExternalID:          api.To(g.ExternalID),
+		Roles:               api.To(access.RoleNames(r, g.Roles)),
+		Parents:             api.To(access.GroupNames(r, g.Parents)),
+		Protected:           api.To(g.Protected),
+		ManagedBy:           api.To(access.GroupNames(r, g.ManagedBy)),
+		AllowRequests:       api.To(g.AllowRequests),
+		RequireSecondPerson: api.To(g.SecondPerson),
+		MaxMembership:       api.To(g.MaxMembership),
 	})
 }
 
@@ -88,6 +90,8 @@ func mergeGroup(r *store.Reader, g iam.Group, spec api.GroupSpec) (iam.Group, er
 	spec.ExternalID.Apply(&g.ExternalID)
 	spec.Protected.Apply(&g.Protected)
 	spec.AllowRequests.Apply(&g.AllowRequests)
+	spec.RequireSecondPerson.Apply(&g.SecondPerson)
+	spec.MaxMembership.Apply(&g.MaxMembership)
 	g.Name = GroupName(g.Name)
 	if current, _ := r.Provider(g.Provider); spec.Provider.Sent && spec.Provider.Value != current.Name {
 		provider, exists := r.ProviderByName(spec.Provider.Value)

@@ -88,3 +88,13 @@ func forgetThatKeysStay(part iam.FeedPart) {
 		}
 	}
 }
+
+// forgetRulesOfGrants is for a site whose cluster can't enforce a group's rules for grants yet. Such a group has no
+// managers there until the first feed after the upgrade.
+func forgetRulesOfGrants(part iam.FeedPart) {
+	for _, c := range part.Changes {
+		if g := c.Group; g != nil && (g.SecondPerson || g.MaxMembership != 0) {
+			g.SecondPerson, g.MaxMembership, g.ManagedBy, g.AllowRequests = false, 0, nil, false
+		}
+	}
+}

@@ -144,6 +144,9 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 		if !f.State.CommandVersion().Has(iam.KeysOutlastSignInChanges) {
 			forgetThatKeysStay(part)
 		}
+		if !f.State.CommandVersion().Has(iam.GrantsAreAccountable) {
+			forgetRulesOfGrants(part)
+		}
 		if err == nil {
 			_, err = f.State.Propose(ctx, o, &fsm.StageFeed{Upload: a.begin.Upload, IfVersion: a.begin.IfVersion, Part: part})
 		}

@@ -346,6 +346,7 @@ func (s *selection) configuration() (all []iam.FeedChange) {
 			s.describeOrganization(g, row)
 			posix, _ := s.r.Posix(id)
 			row.Protected, row.Posix = protection.OfGroup(id) != "", posix.Choice()
+			row.SecondPerson, row.MaxMembership = g.SecondPerson, g.MaxMembership
 			if (len(g.ManagedBy) > 0 || g.AllowRequests) && !withSites.GivesAdministration(id) {
 				row.ManagedBy, row.AllowRequests = s.travelling(s.groups, g.ManagedBy), g.AllowRequests
 			}

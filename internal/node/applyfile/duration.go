@@ -12,6 +12,7 @@ import (
 var durationUnits = map[string]time.Duration{
 	"max_age":               time.Second,
 	"max_extension":         time.Second,
+	"max_membership":        time.Second,
 	"emergency_extension":   time.Second,
 	"session_limit_seconds": time.Second,
 	"key_limit_seconds":     time.Second,

@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/shorthand"
 	"github.com/keystone-auth/keystone/internal/text/plural"
 )
 
@@ -71,8 +72,30 @@ func printGroup(cmd *cobra.Command, g api.Group) error {
 		{"members", headCount(g.MemberCount)},
 		{"managed by", strings.Join(g.ManagedBy, "\n")},
 		{"allows requests", yes(g.AllowRequests)},
+		{"requires second person", yes(g.RequireSecondPerson)},
+		{"longest membership", longestMembership(g)},
 	}
 	return describe(cmd, g, slices.Concat(rows, posixRows(g.Posix), fedRows(g.Fed))...)
+}
+
+func longestMembership(g api.Group) string {
+	if g.MaxMembership == 0 {
+		return ""
+	}
+	return plural.Seconds(g.MaxMembership)
+}
+
+// parseMaxMembership returns seconds.
+func parseMaxMembership(flag, text string) (int64, error) {
+	if text == "" { // from --clear
+		return 0, nil
+	}
+
+	length, err := shorthand.ParseDuration(text)
+	if err != nil || (length != 0 && length < time.Minute) {
+		return 0, cli.BadValue(flag, "must be a time from 1m to 3650d, such as 8h or 90d, or 0 for no limit")
+	}
+	return int64(length / time.Second), nil
 }
 
 func groupFlags(f *pflag.FlagSet, spec *api.GroupSpec) {
@@ -81,7 +104,9 @@ func groupFlags(f *pflag.FlagSet, spec *api.GroupSpec) {
 	flags.StringSlice(&spec.Roles, "role", "role that the group's members get; can be repeated")
 	flags.StringArray(&spec.Parents, "parent", "parent group that contains this group; can be repeated")
 	flags.StringArray(&spec.ManagedBy, "managed-by", "name of a group of managers; can be repeated. The managers may add and remove this group's members")
-	flags.Bool(&spec.AllowRequests, "allow-requests", "let people ask the group's managers for membership when an application refuses them access")
+	flags.Bool(&spec.AllowRequests, "allow-requests", "let people ask the group's managers for membership")
+	flags.Bool(&spec.RequireSecondPerson, "require-second-person", "let nobody approve, add, extend or invite themselves, except the operator")
+	flags.Parsed(&spec.MaxMembership, "max-membership", parseMaxMembership, "longest time for which a membership can be given, such as 8h or 90d; 0 for no limit")
 	flags.Bool(&spec.Protected, "protected", "prevent the help desk from changing the accounts of the group's members and managers")
 	flags.String(&spec.PosixName, "posix-name", "name of the group on Linux hosts")
 	flags.Int64(&spec.GIDNumber, "gid-number", "numeric group ID (GID) on Linux hosts, 1000 or higher")

@@ -19,12 +19,23 @@ import type { Group } from "./group";
 type Invitation = Schemas["GroupInvitation"];
 type Say = (outcome: ReactNode) => null;
 
+const secondsPerDay = 86_400;
+
 // Managers shows who manages a group, who has asked to join it, and its invitations.
 export function Managers({ group }: { group: Editable<Group> }) {
 	const may = useMay();
 	return (
 		<div className="split">
-			<EditCard title="Managers" of={group} read={(entered) => ({ managed_by: entered.all("managed_by"), allow_requests: entered.checked("allow_requests") })}>
+			<EditCard
+				title="Managers"
+				of={group}
+				read={(entered) => ({
+					managed_by: entered.all("managed_by"),
+					allow_requests: entered.checked("allow_requests"),
+					require_second_person: entered.checked("require_second_person"),
+					max_membership: Math.round(entered.number("max_membership") * secondsPerDay),
+				})}
+			>
 				{(group) => (
 					<>
 						<Picker
@@ -34,7 +45,9 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							chosen={group.managed_by}
 							hint="Choose the groups whose members manage this group. Managers add, remove and invite members on their own account page. Managers can't change a group that grants administrative, support or audit permissions."
 						/>
-						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If an application is limited to this group, non-members who open the application can ask to join the group." />
+						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="People can ask to join the group on their account page, or when an application refuses them. They see the group's name and description." />
+						<Check label="Require a second person" name="require_second_person" defaultChecked={group.require_second_person} hint="Nobody can approve, add, extend or invite themselves, except the operator." />
+						<Field label="Longest membership (days)" name="max_membership" type="number" min={0} max={3650} step="any" defaultValue={group.max_membership / secondsPerDay || undefined} hint="New memberships end after this time at the latest. Existing memberships stay as they are. Leave this empty for no limit." />
 					</>
 				)}
 			</EditCard>
