@@ -30,6 +30,11 @@ func (d *document) title() string {
 	return d.name
 }
 
+// target is the name of the file to which a link in the document leads, followed by the link's anchor if it has one.
+func (d *document) target(link *ast.Link) string {
+	return path.Join(path.Dir(d.name), string(link.Destination))
+}
+
 func htmlName(name string) string { return strings.TrimSuffix(name, ".md") + ".html" }
 
 // relink rewrites each link to a document so that it leads to that document's page. It returns an error for each broken

@@ -9,11 +9,13 @@ func Keystone() (map[string][]byte, error) {
 		Contents: "index.md",
 		Setups: map[string]string{
 			"start/containers.md": "docker compose container",
+			"with Docker Compose": "docker compose container",
 			"start/kubernetes.md": "kubernetes container pod",
+			"on Kubernetes":       "kubernetes container pod",
 			"sites/":              "site center feed",
 		},
 		LookupLists: []string{"commands.md", "configuration.md", "metrics.md"},
-		Unsearched:  []string{"architecture.md", "releases/"},
+		Unsearched:  []string{"architecture.md", "releases/", "connect/index.md", "people/index.md", "reference/index.md", "run/index.md"},
 		Partial:     true,
 	}.Build()
 }

@@ -2,6 +2,7 @@ package docsite
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"fmt"
 	"html"
@@ -42,7 +43,11 @@ type chapter struct {
 	links []chapterLink
 }
 
-type chapterLink struct{ page, text string }
+type chapterLink struct {
+	page, text string
+	// overview names the page below which the sidebar shows this one. It is empty for a page in the table of contents.
+	overview string
+}
 
 // readChapters takes a chapter from each second-level heading of the table of contents, with the links below it.
 func readChapters(contents *document) (chapters []chapter) {
@@ -53,26 +58,81 @@ func readChapters(contents *document) (chapters []chapter) {
 
 		if link, ok := n.(*ast.Link); ok && entering && len(chapters) > 0 {
 			last := &chapters[len(chapters)-1]
-			page := htmlName(path.Join(path.Dir(contents.name), string(link.Destination)))
-			last.links = append(last.links, chapterLink{page, contents.plainText(n)})
+			last.links = append(last.links, chapterLink{page: htmlName(contents.target(link)), text: contents.plainText(n)})
 		}
 		return ast.WalkContinue, nil
 	})
 	return chapters
 }
 
-// sidebar lists all chapters, and expands the chapter that contains the page.
+// addChildren follows each overview in the chapters with its children. An overview is a folder's index.md, and its
+// children are the unlisted pages to which it links as a whole, without naming a section.
+func (s *Site) addChildren() {
+	for i, c := range s.chapters {
+		var links []chapterLink
+		for _, link := range c.links {
+			links = append(links, link)
+			if path.Base(link.page) == "index.html" {
+				links = append(links, s.children(link.page)...)
+			}
+		}
+		s.chapters[i].links = links
+	}
+}
+
+func (s *Site) children(overview string) (children []chapterLink) {
+	d := s.documents[strings.TrimSuffix(overview, ".html")+".md"]
+	if d == nil {
+		return nil
+	}
+
+	_ = ast.Walk(d.tree, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if link, ok := n.(*ast.Link); ok && entering && s.documents[d.target(link)] != nil {
+			page := htmlName(d.target(link))
+			if _, listed := s.listing(page); !listed {
+				children = append(children, chapterLink{page: page, text: d.plainText(n), overview: overview})
+			}
+		}
+		return ast.WalkContinue, nil
+	})
+	return children
+}
+
+// listing finds a page in the chapters.
+func (s *Site) listing(page string) (chapterLink, bool) {
+	for _, c := range s.chapters {
+		for _, link := range c.links {
+			if link.page == page {
+				return link, true
+			}
+		}
+	}
+	return chapterLink{}, false
+}
+
+// sidebar lists all chapters, and expands the chapter that contains the page. The children of an overview appear only
+// on that overview and on each other's pages.
 func (s *Site) sidebar(page string) string {
+	here, _ := s.listing(page)
+	openOverview := cmp.Or(here.overview, page)
+
 	var nav strings.Builder
 	for _, c := range s.chapters {
 		var links strings.Builder
 		open := ""
 		for _, link := range c.links {
-			current := ""
-			if link.page == page {
-				open, current = " open", ` aria-current="page"`
+			attributes := ""
+			if link.overview == openOverview {
+				attributes = ` class="child"`
+			} else if link.overview != "" {
+				continue
 			}
-			fmt.Fprintf(&links, `<a href="%s"%s>%s</a>`, pathToRoot(page)+link.page, current, html.EscapeString(link.text))
+
+			if link.page == page {
+				open = " open"
+				attributes += ` aria-current="page"`
+			}
+			fmt.Fprintf(&links, `<a href="%s"%s>%s</a>`, pathToRoot(page)+link.page, attributes, html.EscapeString(link.text))
 		}
 
 		fmt.Fprintf(&nav, "<details%s><summary>%s</summary>%s</details>\n", open, html.EscapeString(c.title), &links)

@@ -26,7 +26,7 @@ func (s *Site) searchPage() []byte {
 	var b strings.Builder
 	b.WriteString(`<h1>Search</h1><p role="status">The sections of the manual are listed below.</p><ol id="results">`)
 	for _, name := range s.searchedDocuments() {
-		s.documents[name].writeSections(&b, s.searchAttributes(name))
+		s.writeSections(&b, s.documents[name])
 	}
 	b.WriteString(`</ol><script src="search.js"></script>`)
 	return s.page(SearchPage, "Search", b.String())
@@ -49,14 +49,14 @@ func (s *Site) searchedDocuments() []string {
 	return names
 }
 
-// searchAttributes tells the search what kind of document a section belongs to.
-func (s *Site) searchAttributes(name string) string {
+// searchAttributes tells the search whether a section belongs to a list of names or to a special setup.
+func (s *Site) searchAttributes(name, title string) string {
 	if slices.Contains(s.LookupLists, name) {
 		return " data-lookup"
 	}
 
-	for start, words := range s.Setups {
-		if strings.HasPrefix(name, start) {
+	for mark, words := range s.Setups {
+		if strings.HasPrefix(name, mark) || strings.HasSuffix(title, mark) {
 			return ` data-setup="` + html.EscapeString(words) + `"`
 		}
 	}
@@ -64,7 +64,7 @@ func (s *Site) searchAttributes(name string) string {
 	return ""
 }
 
-func (d *document) writeSections(b *strings.Builder, attributes string) {
+func (s *Site) writeSections(b *strings.Builder, d *document) {
 	for n := d.tree.FirstChild(); n != nil; n = n.NextSibling() {
 		heading, ok := n.(*ast.Heading)
 		if !ok {
@@ -83,7 +83,7 @@ func (d *document) writeSections(b *strings.Builder, attributes string) {
 
 		id, _ := heading.AttributeString("id")
 		fmt.Fprintf(b, "<li%s><a href=\"%s#%s\">%s</a><p hidden>%s</p></li>\n",
-			attributes, htmlName(d.name), id, html.EscapeString(title), html.EscapeString(strings.Join(text, "\n")))
+			s.searchAttributes(d.name, title), htmlName(d.name), id, html.EscapeString(title), html.EscapeString(strings.Join(text, "\n")))
 	}
 }
 

@@ -20,8 +20,8 @@ type Site struct {
 	Files fs.FS
 	// Contents names the document whose headings and links make the sidebar.
 	Contents string
-	// Setups maps name prefixes to the words for a special setup, such as a platform. The search puts these documents
-	// after the usual procedure, unless the query has one of the words.
+	// Setups maps the start of a document's name, or the end of a heading, to the words for a special setup, such as a
+	// platform. The search puts these sections after the usual procedure, unless the query has one of the words.
 	Setups map[string]string
 	// LookupLists names the documents that describe one command or setting in each section. The search puts them after
 	// the guide, unless the query is such a name.
@@ -52,6 +52,7 @@ func (s Site) Build() (map[string][]byte, error) {
 
 	if contents := s.documents[s.Contents]; contents != nil {
 		s.chapters = readChapters(contents)
+		s.addChildren()
 	}
 
 	var broken []error

@@ -102,7 +102,31 @@ func TestEveryPageIsReachable(t *testing.T) {
 		switch {
 		case path.Ext(name) != ".html", name == "index.html", name == SearchPage:
 		case !strings.Contains(string(page), `aria-current="page"`):
-			t.Errorf("docs/index.md does not list %s", name)
+			t.Errorf("neither docs/index.md nor an overview lists %s", name)
+		}
+	}
+}
+
+// TestOverviewHasChildren: the sidebar shows an overview's pages only near that overview.
+func TestOverviewHasChildren(t *testing.T) {
+	pages, err := Site{Contents: "index.md", Files: fstest.MapFS{
+		"index.md":   {Data: []byte("# Manual\n## One\n- [A](a.md)\n- [More](m/index.md)")},
+		"a.md":       {Data: []byte("# A\n[C](m/c.md)")},
+		"m/index.md": {Data: []byte("# More\n[A again](../a.md), [B](b.md), [a section](c.md#c)")},
+		"m/b.md":     {Data: []byte("# B")},
+		"m/c.md":     {Data: []byte("# C")},
+	}}.Build()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for name, want := range map[string]string{
+		"a.html":       `<a href="a.html" aria-current="page">A</a><a href="m/index.html">More</a></details>`,
+		"m/index.html": `aria-current="page">More</a><a href="../m/b.html" class="child">B</a></details>`,
+		"m/b.html":     `More</a><a href="../m/b.html" class="child" aria-current="page">B</a></details>`,
+	} {
+		if !strings.Contains(string(pages[name]), want) {
+			t.Errorf("%s has no %s:\n%s", name, want, pages[name])
 		}
 	}
 }
