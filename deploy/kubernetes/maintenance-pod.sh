@@ -1,6 +1,6 @@
 #!/bin/sh
 # Prints the manifest of a pod for commands that need a stopped node, such as "keystone cluster recover". It changes nothing.
-# See docs/start/kubernetes.md.
+# See docs/run/recover.md.
 #
 #   maintenance-pod.sh keystone-1 [KUBECTL FLAGS] | kubectl create -f -
 #

@@ -21,7 +21,7 @@ tls:
 # Those marked Cluster there count when the cluster begins; a running one is changed by keystone settings set.
 # A value is a text, a number, a list, or a reference:
 #   KEYSTONE_SMTP_PASSWORD: {valueFrom: {secretKeyRef: {name: mail, key: password}}}
-# For a continuous backup, put the database's URL into a Secret: see docs/start/kubernetes.md.
+# For a continuous backup, put the database's URL into a Secret: see docs/run/backup.md.
 #   KEYSTONE_CONTINUOUS_BACKUP: {valueFrom: {secretKeyRef: {name: continuous-backup, key: url}}}
 env:
   # Only administrators create accounts.

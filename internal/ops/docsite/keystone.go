@@ -14,6 +14,7 @@ func Keystone() (map[string][]byte, error) {
 			"on Kubernetes":       "kubernetes container pod",
 			"sites/":              "site center feed",
 		},
+		Guides:      []string{"start/", "connect/", "people/", "run/", "sites/", "move/"},
 		LookupLists: []string{"commands.md", "configuration.md", "metrics.md"},
 		Unsearched:  []string{"architecture.md", "releases/", "connect/index.md", "people/index.md", "reference/index.md", "run/index.md"},
 		Partial:     true,

@@ -1,6 +1,7 @@
 package docsite
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"html"
@@ -32,7 +33,7 @@ func (s *Site) searchPage() []byte {
 	return s.page(SearchPage, "Search", b.String())
 }
 
-// searchedDocuments follows the order of the sidebar, so that a guide comes before a reference that matches equally well.
+// searchedDocuments begins with the guides, and otherwise follows the order of the sidebar.
 func (s *Site) searchedDocuments() []string {
 	position := map[string]int{}
 	for _, c := range s.chapters {
@@ -45,8 +46,19 @@ func (s *Site) searchedDocuments() []string {
 		return name == s.Contents || slices.ContainsFunc(s.Unsearched, func(start string) bool { return strings.HasPrefix(name, start) })
 	})
 
-	slices.SortStableFunc(names, func(a, b string) int { return position[htmlName(a)] - position[htmlName(b)] })
+	slices.SortStableFunc(names, func(a, b string) int {
+		return cmp.Or(s.guideRank(a)-s.guideRank(b), position[htmlName(a)]-position[htmlName(b)])
+	})
 	return names
+}
+
+func (s *Site) guideRank(name string) int {
+	for rank, start := range s.Guides {
+		if strings.HasPrefix(name, start) {
+			return rank
+		}
+	}
+	return len(s.Guides)
 }
 
 // searchAttributes tells the search whether a section belongs to a list of names or to a special setup.

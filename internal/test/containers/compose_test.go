@@ -121,7 +121,7 @@ func TestComposeProcedures(t *testing.T) {
 	wantContainerAdvice(t, p.follow(t, "cluster recover"))
 	p.wantDataOnAllNodes(t)
 
-	restore := readPage(t, "docs/reference/backups.md").block(t, "node-1 restore")
+	restore := p.block(t, "restore - < keystone.ksb")
 	p.run(t, "docker compose down --volumes")
 	p.run(t, "export KEYSTONE_BACKUP_PASSPHRASE=$(cat phrase)\n"+restore)
 	p.wantDataOnAllNodes(t)
@@ -178,7 +178,7 @@ func (p project) wantDataOnAllNodes(t *testing.T) {
 
 func wantContainerAdvice(t *testing.T, out string) {
 	t.Helper()
-	if hostAdvice.MatchString(out) || !strings.Contains(out, composePage) {
+	if hostAdvice.MatchString(out) || !strings.Contains(out, "-with-docker-compose") {
 		t.Errorf("this advice does not suit a container:\n%s", out)
 	}
 }

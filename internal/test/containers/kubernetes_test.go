@@ -12,7 +12,7 @@ import (
 
 const kubeDamagedFolder = "damaged-20990101T000000.000Z"
 
-// kubeReader follows docs/start/kubernetes.md.
+// kubeReader follows docs/start/kubernetes.md, and the sections on Kubernetes in docs/run.
 type kubeReader struct {
 	terminal
 	page page
@@ -73,7 +73,7 @@ func newKubeReader(t *testing.T) kubeReader {
 		}
 	})
 
-	return kubeReader{terminal: term, page: readPage(t, "docs/start/kubernetes.md")}
+	return kubeReader{terminal: term, page: readPage(t, "docs/start/kubernetes.md").withProcedures(t, "on Kubernetes")}
 }
 
 // follow runs the page's block that contains the words.

@@ -48,17 +48,39 @@ type page struct {
 // readPage takes a path from the root of the repository.
 func readPage(t *testing.T, path string) page {
 	t.Helper()
+	return page{path: path, blocks: codeBlocks(readText(t, path))}
+}
+
+// withProcedures adds the sections of the guides to backup, upgrade and recovery whose headings end with the platform.
+func (p page) withProcedures(t *testing.T, platform string) page {
+	t.Helper()
+	for _, guide := range []string{"docs/run/backup.md", "docs/run/upgrade.md", "docs/run/recover.md"} {
+		for section := range strings.SplitSeq(readText(t, guide), "\n## ") {
+			if heading, _, _ := strings.Cut(section, "\n"); strings.HasSuffix(heading, platform) {
+				p.blocks = append(p.blocks, codeBlocks(section)...)
+			}
+		}
+	}
+
+	p.path += " with its procedures"
+	return p
+}
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
 	text, err := os.ReadFile(filepath.Join(repository, path))
 	if err != nil {
 		t.Fatal(err)
 	}
+	return string(text)
+}
 
-	p := page{path: path}
-	for _, match := range codeBlock.FindAllStringSubmatch(string(text), -1) {
+func codeBlocks(text string) (blocks []string) {
+	for _, match := range codeBlock.FindAllStringSubmatch(text, -1) {
 		indent := regexp.MustCompile("(?m)^" + match[1])
-		p.blocks = append(p.blocks, indent.ReplaceAllString(match[2], ""))
+		blocks = append(blocks, indent.ReplaceAllString(match[2], ""))
 	}
-	return p
+	return blocks
 }
 
 // block returns the only code block that contains the words.

@@ -31,7 +31,7 @@ func newProject(t *testing.T, pagePath string) project {
 	}
 
 	name := uniqueName()
-	p := project{page: readPage(t, pagePath), name: name}
+	p := project{page: readPage(t, pagePath).withProcedures(t, "with Docker Compose"), name: name}
 	p.folder = t.TempDir()
 	p.env = []string{"DOCKER_HOST=" + engine, "SOURCE=" + source, "PUBLISH_ON=127.0.0.1", "no_proxy=*"}
 	p.profile = `unset DOCKER_CONTEXT DATABASE_URL ${!COMPOSE_*} ${!KEYSTONE_*}

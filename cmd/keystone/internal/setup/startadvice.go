@@ -47,11 +47,11 @@ func PrintStartAdvice(cmd *cobra.Command, c config.Config, nodeName string) {
 	}
 }
 
-// ContainerPages links to a section that both pages on containers have. It names the files, because no node may be running.
-func ContainerPages(section string) []string {
+// ContainerPages links to the sections for containers in a guide. It names the file, because no node may be running.
+func ContainerPages(guide string) []string {
 	return []string{
-		"Docker:     docs/start/containers.md#" + section + "-with-docker-compose",
-		"Kubernetes: docs/start/kubernetes.md#" + section + "-on-kubernetes",
+		"Docker:     docs/run/" + guide + ".md#" + guide + "-with-docker-compose",
+		"Kubernetes: docs/run/" + guide + ".md#" + guide + "-on-kubernetes",
 	}
 }
 
