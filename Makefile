@@ -61,10 +61,11 @@ ONLY_SLOW   := $(SLOW_SUITES:%=internal/test/%) $(addprefix bench/,callers compa
 	cmd/keystone/internal/sshcmd internal/manage/apply internal/node/compaction
 QUICK        = $(filter-out $(addprefix %/,$(ONLY_SLOW)),$(shell go list -e ./fsm ./httpapi ./...))
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
-SLOW         = $(filter-out $(shell go list $(ON_DISK)),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(ONLY_SLOW:%=./%)))
-RACE_WHOLE  := ./cluster ./internal/test/history ./internal/node/compaction
+# These suites kill, damage or measure whole systems of real processes for minutes, so only `make check-release` runs them.
+SYSTEM      := $(addprefix ./internal/test/,procedures hosts simulation) ./bench/...
+SLOW         = $(filter-out $(shell go list $(SYSTEM) $(filter ./internal/test/%,$(ON_DISK))),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(ONLY_SLOW:%=./%)))
 # For each change, the race detector watches the quick tests of the concurrent packages that requests pass through.
-REQUEST_PATH := $(patsubst %,./%/...,client store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
+REQUEST_PATH := $(patsubst %,./%/...,client cluster store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
 RACE_QUICK   = $(filter-out $(shell go list ./httpapi $(SEQUENTIAL)),$(filter $(shell go list $(REQUEST_PATH)),$(shell go list $$($(SUITES) concurrent))))
 
 .DEFAULT_GOAL := help
@@ -80,7 +81,7 @@ build: need-go ## Build the static binary bin/keystone
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
 test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
-test test-all test-slow test-disk test-long lint: export GOGC ?= 300
+test test-all test-slow test-system test-disk test-long lint: export GOGC ?= 300
 test: need-go ## Run the quick tests, which need only Go; one package with ONLY=./store
 	@echo "Compiling the tests. The first results can take a few minutes."
 	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(or $(ONLY),$(QUICK)) $(ARGS)
@@ -130,17 +131,12 @@ manifests: ## Write deploy/kubernetes from the chart
 	helm template keystone deploy/helm/keystone > deploy/kubernetes/keystone.yaml
 
 ##@ Stages of make check
-.PHONY: test-slow test-disk test-race check-types check-deploy check-login check-pages check-console check-artifacts check-sdks
+.PHONY: test-slow test-race check-types check-deploy check-login check-pages check-console check-sdks
 
-test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of test-disk
+test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of test-system and test-disk
 	@passed=$$($(SUITES) passed "$(TEST_LOGS)") && $(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m -skip "$$passed" $(SLOW)
 
-test-disk: need-go need-postgres ## Run the tests of crashes and storage on a real disk
-	@$(STAGE_TEST) -p 1 -timeout 40m $(ON_DISK)
-
-test-race: need-cc need-postgres need-slapd ## Run the tests of the request path and the cluster, and those in internal/test/race.txt, with the race detector
-	@pattern=$$($(SUITES) race-pattern) && $(RACE_TEST) -p $(PACKAGES) -timeout 30m -run "$$pattern" $$($(SUITES) race-folders)
-	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m $(RACE_WHOLE)
+test-race: need-cc ## Run the quick tests of the request path and the cluster with the race detector
 	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
 
 check-types: api-types ## Check the console against the types of today's API, and lint it; needs Node.js
@@ -172,20 +168,13 @@ check-console: build need-browser ## Use the console with Chromium as administra
 	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
 
-check-artifacts: image ## Run three nodes each from tarball, packages, Compose file and chart; needs root on Linux
-	@$(NEED) certutil chromedriver dpkg-deb helm ip keepalived rpm
-	go build -C deploy/tools -o ../../bin/ github.com/goreleaser/nfpm/v2/cmd/nfpm
-	NFPM=bin/nfpm deploy/package.sh $(VERSION) bin/dist
-	$(STAGE_TEST) -tags artifacts -count=1 -timeout 40m ./internal/test/artifacts -dist '$(CURDIR)/bin/dist' -release $(VERSION)
-
-check-sdks: build need-node ## Lint, build and test the SDKs, and run the guides for checking tokens; needs Swift 6, or root on Debian
+check-sdks: build need-node ## Lint, build and test the SDKs for services, and run the guides for checking tokens
 	@$(NEED) git jar jq mvn openssl python3 venv
 	sdk/js/check.sh bin/keystone
 	sdk/python/check.sh bin/keystone
 	sdk/java/check.sh bin/keystone
 	sdk/services/check.sh bin/keystone
 	NO_KEY_ROTATION=1 internal/test/interop/run.sh bin/keystone check-tokens
-	sdk/scenarios/check.sh bin/keystone
 
 ##@ More tests
 .PHONY: test-all interop simulate procedures fuzz torture openapi-lint check-machine
@@ -228,7 +217,7 @@ check-machine: bundle ## Install, upgrade and reboot the package in a Debian gue
 	  -bundle '$(CURDIR)/bin/dist/keystone-$(VERSION)-bundle.tar.gz' -baseline $(BASELINE)
 
 ##@ Before a release
-.PHONY: check-release test-without-root test-long check-darwin check-routines test-race-all check-containers vulnerabilities
+.PHONY: check-release test-without-root test-system test-disk check-artifacts check-mobile test-long check-darwin check-routines test-race-all check-containers vulnerabilities
 
 check-release: export REQUIRE_TOOLS := 1
 check-release: ## Run the targets from test-without-root to test-race-all; needs root on Debian
@@ -240,12 +229,28 @@ test-without-root: ## Run the quick tests, and the script about unreadable files
 	@$(WITHOUT_ROOT) $(MAKE) --no-print-directory test ARGS=-count=1
 	@$(WITHOUT_ROOT) $(STAGE_TEST) -count=1 -run TestScript/unreadable ./cmd/keystone
 
+test-system: need-tools ## Run the manual's procedures, Linux hosts, simulations, and the tests of the benchmarks
+	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m $(SYSTEM)
+
+test-disk: need-go need-postgres ## Run the tests of crashes and storage on a real disk
+	@$(STAGE_TEST) -p 1 -timeout 40m $(ON_DISK)
+
+check-artifacts: image ## Run three nodes each from tarball, packages, Compose file and chart; needs root on Linux
+	@$(NEED) certutil chromedriver dpkg-deb helm ip keepalived rpm
+	go build -C deploy/tools -o ../../bin/ github.com/goreleaser/nfpm/v2/cmd/nfpm
+	NFPM=bin/nfpm deploy/package.sh $(VERSION) bin/dist
+	$(STAGE_TEST) -tags artifacts -count=1 -timeout 40m ./internal/test/artifacts -dist '$(CURDIR)/bin/dist' -release $(VERSION)
+
+check-mobile: build need-node ## Lint, build and test the SDKs for Android and iOS; needs Swift 6, or root on Debian
+	@$(NEED) git jar jq mvn openssl
+	sdk/scenarios/check.sh bin/keystone
+
 test-long: export REQUIRE_TOOLS := 1
 test-long: export KEYSTONE_TORTURE := 1
 test-long: need-tools ## Run the tests that take too long for make check
 	@$(MAKE) --no-print-directory check-artifacts
-	@$(STAGE_TEST) -timeout 60m -run '^(TestContinuousBackupFollowsTheProcedures|TestAYearAtSea|TestFleetWithRelease030)$$' \
-	  ./internal/test/compat ./internal/test/procedures ./internal/test/sites
+	@$(STAGE_TEST) -timeout 60m -run '^(TestBenchOfSites|TestContinuousBackupFollowsTheProcedures|TestAYearAtSea|TestFleetWithRelease030)$$' \
+	  ./cmd/keystone ./internal/test/compat ./internal/test/procedures ./internal/test/sites
 
 check-darwin: need-go ## Type-check the code and its tests for macOS
 	GOOS=darwin GOARCH=arm64 go vet -buildtag ./...

@@ -26,6 +26,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 )
 
@@ -373,6 +374,8 @@ func TestShortPathKeepsTheOrder(t *testing.T) {
 
 // TestShortPathCutsOffSlowClients: a request that stops halfway has the ten seconds of any other, not the minutes of an idle connection.
 func TestShortPathCutsOffSlowClients(t *testing.T) {
+	need.FullRun(t, "waits for a timeout")
+
 	s := newShortStack(t, false)
 	l, request := s.open(), about(s.user, basicHeader(s.client))
 	l.ask(request)

@@ -14,7 +14,7 @@ import (
 
 // TestBenchOfSites runs the rows about sites at a small size. It is here because they need the program. Their speed is not judged.
 func TestBenchOfSites(t *testing.T) {
-	need.FullRun(t, "starts nodes")
+	need.LongRun(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux tells the memory and the processor time of a node")
 	}

@@ -14,9 +14,11 @@ stages() {
   for stage; do
     [[ ! -s $work/failed || -n ${KEEP_GOING:-} ]] || return 0
     TIMEFORMAT="$stage %0R %0U %0S"
-    if ! { time "${MAKE:-make}" --no-print-directory "$stage" 2>&1; } 2>>"$work/times"; then
+    if ! { time "${MAKE:-make}" --no-print-directory "$stage" 2>&1 3>&-; } 2>>"$work/times"; then
       echo "The stage $stage failed." | tee -a "$work/failed"
     fi
+    # This line is never held back, so that the log of a run that was stopped shows how far it came.
+    echo "The stage $stage ended after $SECONDS s of the run." >&3
   done
 }
 
@@ -32,19 +34,21 @@ side_by_side() {
 check_change() {
   # The quick tests come before the tools are installed, because they must need only Go.
   stages test
-  # check-artifacts adds network interfaces, so no stage with a browser may run beside it: see need.SteadyNetwork.
-  side_by_side 'need-tools check-types check-artifacts' lint
-  side_by_side 'test-disk check-deploy' test-slow
-  stages test-race
+  side_by_side 'need-tools check-types' lint
+  stages test-slow
+  side_by_side check-deploy test-race
   # These stages wait half of the time, for a browser or a download.
   side_by_side 'check-pages check-console' 'check-login check-sdks'
 }
 
 check_release() {
-  stages need-tools test-without-root test-long check-darwin check-routines test-race-all
+  stages need-tools test-without-root
+  side_by_side test-disk test-system
+  # test-long adds network interfaces, so no stage with a browser may run beside it: see need.SteadyNetwork.
+  stages check-mobile test-long check-darwin check-routines test-race-all
 }
 
-"check_${1:-change}" </dev/null
+"check_${1:-change}" </dev/null 3>&1
 
 printf '\nThe slowest tests:\n'
 cat "$TEST_LOGS"/*.json | grep -v '"Test":"[^"]*/' | go tool -modfile=tools.mod gotestsum tool slowest --num 20 || true

@@ -4,11 +4,7 @@
 #   suites.sh slow PACKAGE...   prints the packages that can have tests which `make test` skips, in the given order
 #   suites.sh passed [FOLDER]   prints the value of -skip for the tests that `make test` ran whole, by its logs in that folder
 #   suites.sh concurrent        prints the folders whose code has goroutines, locks or atomics
-#   suites.sh race-folders      prints the folders of the tests in race.txt
-#   suites.sh race-pattern      prints the value of -run for these tests, or fails if one of them doesn't exist
 set -euo pipefail
-
-race_tests() { grep -v '^#\|^$' internal/test/race.txt; }
 
 # folders_matching PATTERN: reads file names, and prints the folders of the files that contain the pattern.
 folders_matching() { tr '\n' '\0' | xargs -0 grep -lE "$1" | sed "s|^$PWD|.|; s|/[^/]*$||" | sort -u; }
@@ -36,17 +32,8 @@ concurrent)
   go list -f '{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}' ./... |
     folders_matching '^\s*go [a-zA-Z]|\.Go\(|\bsync\.|\batomic\.'
   ;;
-race-folders)
-  race_tests | awk '!seen[$1]++ { print "./" $1 }'
-  ;;
-race-pattern)
-  race_tests | while read -r folder name; do
-    grep -qs "^func $name(" "$folder"/*_test.go || { echo "internal/test/race.txt: $folder has no test $name" >&2; exit 1; }
-  done
-  echo "^($(race_tests | awk '{ print $2 }' | paste -s -d '|' -))\$"
-  ;;
 *)
-  echo "usage: suites.sh slow|passed|concurrent|race-folders|race-pattern" >&2
+  echo "usage: suites.sh slow|passed|concurrent" >&2
   exit 2
   ;;
 esac

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/internal/state/settings"
 	"github.com/keystone-auth/keystone/internal/state/vault"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/teststate"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -264,6 +265,8 @@ func (v *voyage) atSite() (people map[iam.ID]person, admitted []iam.ID, applied,
 // TestShuffledFilesAndKilledNodes: files come in any order, twice or never, and the node dies between any two commands. The site ends
 // equal to the newest feed that it has accepted, and at no moment admits somebody who is in neither that one nor the one before.
 func TestShuffledFilesAndKilledNodes(t *testing.T) {
+	need.FullRun(t, "follows four sites through hundreds of changes")
+
 	killedWhileApplying := 0
 	for seed := range uint64(4) {
 		v := beginVoyage(t, seed, 450)
