@@ -14,7 +14,10 @@ func Keystone() (map[string][]byte, error) {
 			"on Kubernetes":       "kubernetes container pod",
 			"sites/":              "site center feed",
 		},
-		Guides:      []string{"start/", "connect/", "people/", "run/", "sites/", "move/"},
+		Preferred: []string{
+			"start/", "connect/", "people/", "run/", "sites/", "move/", "guarantees.md", "revocation.md", "performance.md", "limits.md",
+			"configuration.md", "commands.md", "metrics.md", "reference/",
+		},
 		LookupLists: []string{"commands.md", "configuration.md", "metrics.md"},
 		Unsearched:  []string{"architecture.md", "releases/", "connect/index.md", "people/index.md", "reference/index.md", "run/index.md"},
 		Partial:     true,

@@ -33,7 +33,7 @@ func (s *Site) searchPage() []byte {
 	return s.page(SearchPage, "Search", b.String())
 }
 
-// searchedDocuments begins with the guides, and otherwise follows the order of the sidebar.
+// searchedDocuments begins with the preferred documents, and otherwise follows the order of the sidebar.
 func (s *Site) searchedDocuments() []string {
 	position := map[string]int{}
 	for _, c := range s.chapters {
@@ -47,18 +47,18 @@ func (s *Site) searchedDocuments() []string {
 	})
 
 	slices.SortStableFunc(names, func(a, b string) int {
-		return cmp.Or(s.guideRank(a)-s.guideRank(b), position[htmlName(a)]-position[htmlName(b)])
+		return cmp.Or(s.preference(a)-s.preference(b), position[htmlName(a)]-position[htmlName(b)])
 	})
 	return names
 }
 
-func (s *Site) guideRank(name string) int {
-	for rank, start := range s.Guides {
+func (s *Site) preference(name string) int {
+	for rank, start := range s.Preferred {
 		if strings.HasPrefix(name, start) {
 			return rank
 		}
 	}
-	return len(s.Guides)
+	return len(s.Preferred)
 }
 
 // searchAttributes tells the search whether a section belongs to a list of names or to a special setup.

@@ -23,8 +23,8 @@ type Site struct {
 	// Setups maps the start of a document's name, or the end of a heading, to the words for a special setup, such as a
 	// platform. The search puts these sections after the usual procedure, unless the query has one of the words.
 	Setups map[string]string
-	// Guides lists name prefixes. The search prefers these documents to others that match equally well, in this order.
-	Guides []string
+	// Preferred lists name prefixes. The search prefers these documents to others that match equally well, in this order.
+	Preferred []string
 	// LookupLists names the documents that describe one command or setting in each section. The search puts them after
 	// the guide, unless the query is such a name.
 	LookupLists []string
