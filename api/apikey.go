@@ -29,9 +29,18 @@ type APIKey struct { //nolint:revive // a Key signs tokens
 	// Whether Keystone suspended the key when the cluster was restored or recovered. The key doesn't work until an administrator resumes
 	// it.
 	Suspended bool `json:"suspended,omitzero"`
+	// The user or service that owns the key. Only the list of all keys has this field.
+	Owner *CredentialParty `json:"owner,omitzero"`
 }
 
 // APIKeys are all API keys of a person or a service.
 type APIKeys struct { //nolint:revive // a Key signs tokens
 	APIKeys []APIKey `json:"api_keys"` // The API keys, oldest first.
+}
+
+// AllAPIKeys is one page of the API keys of all users and services.
+type AllAPIKeys struct {
+	APIKeys []APIKey `json:"api_keys"` // The API keys, oldest first.
+	// The cursor for the next page, or null on the last page. A page can be short or empty even if more pages follow.
+	NextCursor *string `json:"next_cursor"`
 }

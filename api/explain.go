@@ -36,7 +36,7 @@ type AccessExplanation struct {
 	Warnings []string `json:"warnings,omitzero"`
 	// For an API: the client IDs through which the person can get a token for it. The API's own claims are in `claims`, under `api`.
 	Callers []string `json:"callers,omitzero"`
-	// For an API: how many working API keys the person or service has for it.
+	// How many working API keys the person or service has for the application.
 	APIKeys int `json:"api_keys,omitzero"`
 }
 
@@ -101,7 +101,7 @@ type AccessUser struct {
 	Username string `json:"username"`
 	Email    string `json:"email"`
 	FullName string `json:"full_name"`
-	// For an API: how many working API keys the person has for it.
+	// How many working API keys the person has for the application.
 	APIKeys int `json:"api_keys,omitzero"`
 	// Whether the person has set up a second factor.
 	HasSecondFactor bool `json:"has_second_factor"`

@@ -52,6 +52,9 @@ type User struct {
 	LastLogin   *time.Time `json:"last_login"` // When the person last signed in. Null if they never did.
 	CreatedAt   time.Time  `json:"created_at"`
 	UpdatedAt   time.Time  `json:"updated_at"`
+	// When the person last used any credential: signed in, refreshed a token, or used an API key or a device password. It is exact to
+	// within an hour. Absent if no use is recorded.
+	LastUsed *time.Time `json:"last_used,omitzero"`
 	// The user's identifier in the system that they were imported from. Only set if that identifier is not a UUID.
 	ExternalID  string     `json:"external_id,omitempty"`
 	LockedUntil *time.Time `json:"locked_until,omitzero"` // When the lock ends. Only set while the account is locked.

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 
@@ -70,6 +71,24 @@ func (c *Client) AccessReport(ctx context.Context, clientID string, q ListQuery)
 // ExportAccessReport writes everybody who can use a client as CSV.
 func (c *Client) ExportAccessReport(ctx context.Context, clientID string, w io.Writer) error {
 	return c.copyOf(ctx, "/admin/clients/"+url.PathEscape(clientID)+"/access/export", w)
+}
+
+// Holders returns one page of those who have a scope, a role or a group. Only q.Cursor and q.PerPage are used.
+func (c *Client) Holders(ctx context.Context, of api.HoldersQuery, q ListQuery) (out api.Holders, err error) {
+	q.Filters = holderFilters(of)
+	err = c.call(ctx, http.MethodGet, base+"/admin/access/report"+q.encode(), nil, &out)
+	return out, err
+}
+
+// ExportHolders writes everybody who has a scope, a role or a group as CSV.
+func (c *Client) ExportHolders(ctx context.Context, of api.HoldersQuery, w io.Writer) error {
+	return c.copyOf(ctx, "/admin/access/report/export"+ListQuery{Filters: holderFilters(of)}.encode(), w)
+}
+
+func holderFilters(of api.HoldersQuery) map[string]string {
+	filters := map[string]string{"scope": of.Scope, "role": of.Role, "group": of.Group}
+	maps.DeleteFunc(filters, func(_, name string) bool { return name == "" })
+	return filters
 }
 
 // PreviewAccess counts who would lose access by one change, without making it.

@@ -114,5 +114,10 @@ func (r *Reader) EmailTokens(purpose iam.EmailTokenPurpose) (all []iam.EmailToke
 	return all
 }
 
+// APIKeys returns up to most API keys, device passwords and SSH certificates after the given id, in the order of ids.
+func (r *Reader) APIKeys(after iam.ID, most int) []iam.APIKey {
+	return apiKeys.page(r, start(after), most)
+}
+
 // AllAPIKeys returns everybody's API keys, oldest first, including those that are no longer valid.
 func (r *Reader) AllAPIKeys() []iam.APIKey { return apiKeys.page(r, nil, math.MaxInt) }

@@ -60,6 +60,7 @@ var (
 		"client list",
 		"session list",
 		"access report shop --csv",
+		"access report --scope read:profile --csv",
 		"analytics",
 		"audit export",
 		"audit verify",

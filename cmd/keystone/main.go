@@ -73,6 +73,7 @@ For a cluster:  keystone init      prepares this machine, and prints how other m
 	root.AddCommand(serve.Command(), setup.InitCommand(), dev.Command(), clustercmd.Command(), health.Command(), secretcmd.Command(), versionCommand(), config.EnvironmentTopic())
 	root.AddCommand(operator.LoginCommand(), operator.LogoutCommand(), sshcmd.Command(), listenercmd.Command())
 	root.AddCommand(config.Command(), cli.CompletionCommand())
+	root.AddCommand(admin.AccessCommand(backupcmd.AddReader))
 	root.AddCommand(admin.Commands()...)
 	root.AddCommand(importcmd.Command(), importcmd.SyncAlias(), importcmd.ExportCommand())
 	root.AddCommand(backupcmd.Command(), backupcmd.RecoveryKitCommand(), backupcmd.RestoreCommand(), upgradecmd.Command())

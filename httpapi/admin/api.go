@@ -96,7 +96,7 @@ func (a *API) Routes() []engine.Route {
 			a.userRoutes(), a.userAccessRoutes(), a.helpDeskRoutes(), a.recoveryRoutes(), a.offboardingRoutes(), a.setupLinkRoutes(), a.factorRoutes(), a.sessionRoutes(),
 			a.clientRoutes(), a.explainRoutes(), a.tokenExplainRoutes(), a.devicePasswordRoutes(), a.posixRoutes(), a.proxyRoutes(), a.roleRoutes(), a.groupRoutes(), a.organizationRoutes(), a.invitationRoutes(), a.accessRequestRoutes(), a.scopeRoutes(), a.auditRoutes(), a.keyRoutes(),
 			a.apiKeyRoutes(), a.credentialRoutes(), a.undoneRoutes(), a.siteRoutes(), a.siteProfileRoutes(), a.sitePeopleRoutes(), a.centerRoutes(), a.extensionRoutes(), a.siteAccountRoutes(), a.keyReplacementRoutes(),
-			a.organizationListRoutes(),
+			a.organizationListRoutes(), a.reportRoutes(),
 			a.doctorRoutes(), a.configurationRoutes(), a.infrastructureRoutes(), a.appCertificateRoutes(), a.loadTestRoutes(),
 			a.clusterRoutes(), a.statRoutes(), a.analyticsRoutes(), a.settingRoutes(), a.lookRoutes(), a.providerRoutes(), a.ownershipRoutes(), a.samlRoutes(), a.listenerRoutes(), a.ldapRoutes(), a.linuxRoutes(), a.sshRoutes(), a.webhookRoutes(), a.backupRoutes(), a.backupStatusRoutes(), a.appRoutes(), a.importStateRoutes(),
 		)),

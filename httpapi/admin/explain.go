@@ -1,21 +1,17 @@
 package admin
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"encoding/csv"
-	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/accessreport"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/state"
-	"github.com/keystone-auth/keystone/internal/text/textfile"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -35,7 +31,7 @@ func (a *API) explainRoutes() []engine.Route {
 				Text: "Lists the people who can use the client, one page at a time.\n\n" +
 					"If you run remote sites, the last page also has the people who were given access by a site's own administrators.\n\n" +
 					"If you call this endpoint at a remote site, the list leaves out people who are blocked there. The list may be out of date if the site has been offline.",
-				Query: cursorPageQuery,
+				Query: reportPageQuery,
 				Fails: []iam.Code{iam.ValidationError},
 			},
 		},
@@ -51,7 +47,7 @@ func (a *API) explainRoutes() []engine.Route {
 				Success: "One person on each line, as CSV.",
 				InPath:  inPathClient,
 				Media:   "text/csv",
-				Text:    "Values that a spreadsheet would run as a formula are prefixed with an apostrophe.",
+				Text:    formulasAreText,
 			},
 		},
 		{
@@ -129,7 +125,7 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 		Decision:             string(e.Decision),
 		Remedy:               e.Remedy,
 		Obstacle:             describeObstacle(e.Verdict),
-		Paths:                pathsOf(e.Standing),
+		Paths:                accessreport.Paths(e.Paths),
 		Reason:               strings.TrimSpace(explainDecision(e, client) + " " + e.Passwords),
 		SecondFactorRequired: e.NeedsSecondFactor,
 		HasSecondFactor:      e.HasSecondFactor,
@@ -166,103 +162,4 @@ func describeObstacle(v access.Verdict) *api.Obstacle {
 		NextStep:    v.NextStep,
 		SelfService: v.SelfService,
 	}
-}
-
-func pathsOf(s oauth.Standing) []api.AccessPath {
-	return engine.Each(s.Paths, func(p access.Path) api.AccessPath { return api.AccessPath(p) })
-}
-
-func accessUserOf(s oauth.Standing) api.AccessUser {
-	u := s.Subject.User
-	return api.AccessUser{
-		ID:              u.ID.String(),
-		Username:        u.Username,
-		Email:           u.Email,
-		FullName:        listedName(u),
-		HasSecondFactor: s.HasSecondFactor,
-		APIKeys:         s.APIKeys,
-		Paths:           pathsOf(s),
-	}
-}
-
-func (a *API) accessReport(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (out api.AccessReport, err error) {
-	client, err := a.clientInPath(ctx, x)
-	after, most, wrong := parseCursorPage(x)
-	if err := cmp.Or(err, wrong); err != nil {
-		return out, err
-	}
-
-	found, next, err := a.OAuth.Admitted(client, after, most)
-	out = api.AccessReport{
-		ClientID:   client.ClientID,
-		Restricted: client.Restricted(),
-		Users:      engine.Each(found, accessUserOf),
-		NextCursor: cursorAfter(next),
-	}
-	if err == nil && next.IsZero() {
-		out.SiteUsers, err = a.accessAtSites(client)
-	}
-	if err == nil && next.IsZero() {
-		out.Clients, err = a.callersOf(ctx, client)
-	}
-	return out, err
-}
-
-func (a *API) exportAccessReport(x *engine.Exchange) error {
-	if err := x.Enter(); err != nil {
-		return err
-	}
-
-	client, err := a.clientInPath(x.Context(), x)
-	if err != nil {
-		return err
-	}
-
-	callers, err := a.callersOf(x.Context(), client)
-	if err != nil {
-		return err
-	}
-
-	var after iam.ID
-
-	// Without the byte order mark, Excel does not read UTF-8.
-	rows := [][]string{{"\ufeffid", "username", "email", "name", "second_factor", "through"}}
-	rows = append(rows, serviceReportRows(callers)...)
-	a.sendLines(x, func(_ context.Context, w *bufio.Writer) (more bool, err error) {
-		var found []oauth.Standing
-		if found, after, err = a.OAuth.Admitted(client, after, 4*exportAtOnce); err != nil {
-			return false, err
-		}
-
-		var atSites []api.SiteAccessUser
-		if after.IsZero() {
-			atSites, err = a.accessAtSites(client)
-		}
-
-		rows = slices.Concat(rows, engine.Each(engine.Each(found, accessUserOf), reportRow), engine.Each(atSites, siteReportRow))
-		err = cmp.Or(err, csv.NewWriter(w).WriteAll(rows))
-		rows = nil
-		return !after.IsZero(), err
-	})
-
-	x.HTTP.SetContentType("text/csv; charset=utf-8")
-	return nil
-}
-
-// listedName returns the first and last name if the user has both. Otherwise it returns the display name, which is the
-// only name that many imports provide.
-func listedName(u iam.User) string {
-	if u.FirstName != "" && u.LastName != "" {
-		return u.FullName()
-	}
-	return u.Name()
-}
-
-func reportRow(u api.AccessUser) []string {
-	through := cmp.Or(strings.Join(engine.Each(u.Paths, api.AccessPath.String), " | "), "everybody")
-	return engine.Each([]string{u.ID, u.Username, u.Email, u.FullName, strconv.FormatBool(u.HasSecondFactor), through}, textfile.SpreadsheetText)
-}
-
-func siteReportRow(u api.SiteAccessUser) []string {
-	return engine.Each([]string{u.ID, u.Username, "", "", strconv.FormatBool(u.HasSecondFactor), u.Through()}, textfile.SpreadsheetText)
 }

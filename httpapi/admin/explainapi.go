@@ -3,25 +3,13 @@ package admin
 import (
 	"context"
 	"slices"
-	"strconv"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/protocol/oauth"
-	"github.com/keystone-auth/keystone/internal/text/textfile"
+	"github.com/keystone-auth/keystone/internal/manage/accessreport"
+	"github.com/keystone-auth/keystone/store"
 )
-
-// callersOf returns nil unless the client is an API.
-func (a *API) callersOf(ctx context.Context, client *iam.Client) ([]api.AccessClient, error) {
-	if !client.IsAPI() {
-		return nil, nil
-	}
-
-	callers, err := a.OAuth.CallersOfAPI(ctx, client)
-	return engine.Each(callers, func(c oauth.APICaller) api.AccessClient { return api.AccessClient(c) }), err
-}
 
 // explainService is explainAccess for a service that calls an API.
 func (a *API) explainService(ctx context.Context, service, called *iam.Client) (api.AccessExplanation, error) {
@@ -33,7 +21,12 @@ func (a *API) explainService(ctx context.Context, service, called *iam.Client) (
 		Reason:     "The service or the API is disabled.",
 	}
 
-	callers, err := a.callersOf(ctx, called)
+	var callers []api.AccessClient
+	err := a.State.ReadLatest(ctx, func(r *store.Reader) error {
+		callers = accessreport.Callers(access.Moment{State: r, Now: a.OAuth.Now(), Settings: a.View.Settings}, called)
+		return nil
+	})
+
 	i := slices.IndexFunc(callers, func(c api.AccessClient) bool { return c.ClientID == service.ClientID })
 	switch {
 	case !service.Active || !called.Active:
@@ -50,15 +43,4 @@ func (a *API) explainService(ctx context.Context, service, called *iam.Client) (
 		out.Claims = map[string]map[string]any{"api": a.OAuth.ClaimsOfAPI(called, service.ClientID, true)}
 	}
 	return out, err
-}
-
-// serviceReportRows leaves out the clients that get only people's tokens.
-func serviceReportRows(callers []api.AccessClient) (rows [][]string) {
-	for _, c := range callers {
-		if c.IsService {
-			through := "service with " + strconv.Itoa(c.APIKeys) + " API keys"
-			rows = append(rows, []string{"", textfile.SpreadsheetText(c.ClientID), "", "", "false", through})
-		}
-	}
-	return rows
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
+	"github.com/keystone-auth/keystone/internal/manage/accessreport"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
@@ -348,7 +349,7 @@ func (a *API) groupMembers(ctx context.Context, x *engine.Exchange, _ engine.Not
 				ID:              id.String(),
 				Username:        u.Username,
 				Email:           u.Email,
-				FullName:        listedName(u),
+				FullName:        accessreport.ListedName(u),
 				IsActive:        u.ShownAsActive(),
 				NoAccess:        access.WhyNoAccess(r, u, x.Now),
 				MembershipTerms: render.MembershipTerms(r, u, g.ID),

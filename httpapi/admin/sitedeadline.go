@@ -164,12 +164,3 @@ func (a *API) releaseSiteAccount(ctx context.Context, x *engine.Exchange, r api.
 	}
 	return a.siteAccounts(ctx, x, engine.Nothing{})
 }
-
-// accessAtSites returns the last part of an access report: the people whom sites have given access locally.
-func (a *API) accessAtSites(client *iam.Client) (users []api.SiteAccessUser, err error) {
-	err = a.Store.View(func(r *store.Reader) error {
-		users = site.AccessAtSites(r, client)
-		return nil
-	})
-	return users, err
-}

@@ -35,13 +35,16 @@ func ByTime(t iam.Time) string {
 }
 
 // List parses the query of a list that can be sorted by the given fields. The default is the first field, descending.
-func (x *Exchange) List(fields ...string) (List, error) {
+func (x *Exchange) List(fields ...string) (List, error) { return x.ListUpTo(100, fields...) }
+
+// ListUpTo is List with another limit for the size of a page.
+func (x *Exchange) ListUpTo(most int, fields ...string) (List, error) {
 	q := List{Number: 1, PerPage: 20, Field: fields[0], Descending: true, Search: iam.Fold(x.Query("search"))}
 	for _, p := range []struct {
 		name string
 		into *int
 		most int
-	}{{"page", &q.Number, 1 << 30}, {"per_page", &q.PerPage, 100}} {
+	}{{"page", &q.Number, 1 << 30}, {"per_page", &q.PerPage, most}} {
 		text := x.Query(p.name)
 		if text == "" {
 			continue

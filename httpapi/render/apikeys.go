@@ -9,7 +9,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 )
 
-func apiKey(k iam.APIKey) api.APIKey {
+// APIKey describes a key without its secret.
+func APIKey(k iam.APIKey) api.APIKey {
 	out := api.APIKey{
 		ID:        k.ID.String(),
 		Name:      k.Name,
@@ -31,7 +32,7 @@ func APIKeys(s *oauth.Service, owner iam.ID) (api.APIKeys, error) {
 	all, err := s.APIKeys(owner)
 	out := api.APIKeys{APIKeys: make([]api.APIKey, 0, len(all))}
 	for _, k := range all {
-		shown := apiKey(k)
+		shown := APIKey(k)
 		shown.Suspended = s.IsSuspended(k)
 		out.APIKeys = append(out.APIKeys, shown)
 	}
@@ -43,7 +44,7 @@ func NewAPIKey(ctx context.Context, x *engine.Exchange, s *oauth.Service, of oau
 	of.Name, of.Application, of.Scope, of.Days = r.Name, r.Application, r.Scopes, r.ExpiresInDays
 	k, secret, err := s.CreateAPIKey(ctx, x.Origin(), of)
 	x.Reflects(k.Index)
-	out := apiKey(k)
+	out := APIKey(k)
 	out.Key = secret
 	return out, err
 }

@@ -41,6 +41,7 @@ func UserIn(r *store.Reader, now iam.Time, u iam.User) api.User {
 		Roles:              []string{},
 		Scopes:             []string{},
 		LastLogin:          TimeOrNull(u.LastLogin),
+		LastUsed:           TimeOrNull(access.LastUsed(r, u)),
 		CreatedAt:          u.CreatedAt.Std(),
 		UpdatedAt:          u.UpdatedAt.Std(),
 		ExternalID:         u.ExternalID,

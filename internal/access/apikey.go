@@ -132,6 +132,11 @@ func APIKeysOf(m Moment, owner iam.ID) []iam.APIKey {
 	return slices.DeleteFunc(m.State.APIKeysOf(owner), func(k iam.APIKey) bool { return k.Type() != iam.TypeAPIKey || APIKeyEnded(m, k) })
 }
 
+// WorkingAPIKeys returns the keys of a user or a client that an introspection would accept, oldest first.
+func WorkingAPIKeys(m Moment, owner iam.ID) []iam.APIKey {
+	return slices.DeleteFunc(APIKeysOf(m, owner), func(k iam.APIKey) bool { return APIKeySuspended(m.State, k) || AdmitAPIKey(m, k) != nil })
+}
+
 // AdmitAPIKey returns an error if a key cannot be created or used at this moment.
 func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	if k.Device {

@@ -127,11 +127,15 @@ type Path struct {
 
 // Paths returns the shortest way from the subject to each group and role that the client names. It returns none if the
 // subject needs none.
-func (s *Subject) Paths(c *iam.Client) (paths []Path) {
+func (s *Subject) Paths(c *iam.Client) []Path {
 	if NeedsNoName(c, s.User.Outsider) {
 		return nil
 	}
+	return s.PathsTo(c.Names)
+}
 
+// PathsTo returns the shortest way from the subject to each of its groups and roles that is wanted.
+func (s *Subject) PathsTo(isWanted func(iam.ID) bool) (paths []Path) {
 	chain := func(i int) (names []string) {
 		for ; i >= 0; i = s.Groups[i].Via {
 			names = append(names, s.Groups[i].Name)
@@ -140,18 +144,18 @@ func (s *Subject) Paths(c *iam.Client) (paths []Path) {
 		return names
 	}
 	for i := range s.Groups {
-		if c.Names(s.Groups[i].ID) {
+		if isWanted(s.Groups[i].ID) {
 			paths = append(paths, Path{Groups: chain(i)})
 		}
 	}
 
 	for _, role := range s.Roles {
-		if !c.Names(role.ID) {
+		if !isWanted(role.ID) {
 			continue
 		}
 
 		path := Path{Role: role.Name}
-		if !slices.Contains(s.directRoles, role.ID) {
+		if !s.HasDirectly(role.ID) {
 			path.Groups = chain(slices.IndexFunc(s.Groups, func(m Membership) bool { return slices.Contains(m.Roles, role.ID) }))
 		}
 

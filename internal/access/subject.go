@@ -79,6 +79,9 @@ func (s *Subject) RoleNames() []string {
 	return names
 }
 
+// HasDirectly tells whether the subject holds a role without the help of a group.
+func (s *Subject) HasDirectly(role iam.ID) bool { return slices.Contains(s.directRoles, role) }
+
 // Scopes returns all scopes that the subject holds, sorted. It is never nil.
 func (s *Subject) Scopes() []string {
 	all := append([]string{}, s.everyScope...)

@@ -227,16 +227,23 @@ func describeAccount(a iam.ReportedAccount, status iam.SiteStatus) api.SiteAccou
 
 // AccessAtSites returns the people who can use a client at a site because of access that the site itself has given
 // them. It relies on each site's last report.
-func AccessAtSites(r *store.Reader, c *iam.Client) (users []api.SiteAccessUser) {
+func AccessAtSites(r *store.Reader, c *iam.Client) []api.SiteAccessUser {
+	return ActiveAccounts(r, func(s iam.Site, a iam.ReportedAccount) bool {
+		openToAll := !c.Restricted() && !a.Fed
+		return slices.Contains(s.Clients, c.ID) && (openToAll || slices.Contains(a.Clients, c.ID))
+	})
+}
+
+// ActiveAccounts returns the wanted ones among the active accounts in the sites' last reports, by site.
+func ActiveAccounts(r *store.Reader, isWanted func(iam.Site, iam.ReportedAccount) bool) (users []api.SiteAccessUser) {
 	for _, s := range allSites(r) {
-		if s.Retired() || !slices.Contains(s.Clients, c.ID) {
+		if s.Retired() {
 			continue
 		}
 
 		status := r.SiteStatus(s.ID)
 		for _, a := range status.Report.Accounts.First {
-			openToAll := !c.Restricted() && !a.Fed
-			if a.Active && (openToAll || slices.Contains(a.Clients, c.ID)) {
+			if a.Active && isWanted(s, a) {
 				users = append(users, api.SiteAccessUser{Site: s.Name, SiteAccount: describeAccount(a, status)})
 			}
 		}

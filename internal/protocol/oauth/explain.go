@@ -11,19 +11,9 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Standing is what the access rules say about a person at an application.
-type Standing struct {
-	Subject           access.Subject
-	Decision          access.Decision // for somebody who proves all that is asked of them
-	Paths             []access.Path
-	NeedsSecondFactor bool
-	HasSecondFactor   bool
-	APIKeys           int // that work, if the application is an API
-}
-
-// Explanation is a Standing, together with the claims that the application gets.
+// Explanation is a standing, together with the claims that the application gets.
 type Explanation struct {
-	Standing
+	access.ClientStanding
 	Verdict access.Verdict
 	Remedy  string // what would admit somebody who is refused
 	// Passwords says which passwords an admitted user can use at an LDAP or RADIUS client.
@@ -34,36 +24,12 @@ type Explanation struct {
 	Warnings  []string                  // about headers that a proxy gets only in part
 }
 
-func (s *Service) standing(r *store.Reader, u iam.User, client *iam.Client) Standing {
-	subject := access.Resolve(r, u)
-	has := access.HasSecondFactor(r, u.ID)
-	needs := has || client.SecondFactor || client.Passwords == iam.PasswordsWithCode || access.NeedsSecondFactor(r, u)
-	decision := access.AdmitWithStrongestLogin(s.moment(r), u, client)
-	if decision == access.Admitted && !access.MayUseName(r, u, u.Username, client, true) {
-		decision = access.ReservedName
-	}
-
-	keys := 0
-	if client.IsAPI() {
-		keys = s.countWorkingKeys(r, u.ID, client.ClientID)
-	}
-
-	return Standing{
-		APIKeys:           keys,
-		Subject:           subject,
-		Paths:             subject.Paths(client),
-		HasSecondFactor:   has,
-		Decision:          decision,
-		NeedsSecondFactor: needs && !client.WaivesSecondFactor(),
-	}
-}
-
 // Explain says whether a user can sign in to a client that asks for these scopes, and which claims the client then
 // gets. It calls the same functions as a sign-in, and changes nothing.
 func (s *Service) Explain(ctx context.Context, user iam.ID, client *iam.Client, scope []string) (e Explanation, err error) {
 	err = s.State.ReadLatest(ctx, func(r *store.Reader) (err error) {
 		u, _ := r.User(user)
-		e = Explanation{Standing: s.standing(r, u, client), Claims: map[string]map[string]any{}}
+		e = Explanation{ClientStanding: access.StandingAtClient(s.moment(r), u, client), Claims: map[string]map[string]any{}}
 		e.Verdict = e.Decision.Explain(s.moment(r), u, client)
 		if e.Decision != access.Admitted {
 			e.Remedy = e.Decision.Remedy(r, u, client)
@@ -144,59 +110,4 @@ func accessTokenClaims(s *access.Subject, scope []string, v claims.Values) map[s
 
 	maps.Copy(all, v.ByName)
 	return all
-}
-
-// maxLookedAt bounds the people whom one call of Admitted looks at.
-const maxLookedAt = 5000
-
-// Admitted returns up to most users who can use a client, in the order of their ids after the given one. next is the id
-// after which more may follow, and zero at the end. A lockout after failed sign-ins is ignored, because it ends by
-// itself. So is the expiry of a site's feed, because an access review must not miss the users whom the next feed admits
-// again.
-func (s *Service) Admitted(client *iam.Client, after iam.ID, most int) (found []Standing, next iam.ID, err error) {
-	client = new(*client)
-	client.Fed = false
-	err = s.State.Read(func(r *store.Reader) error {
-		r.ShareRows()
-		for range max(1, maxLookedAt/most) {
-			part := candidates(r, client, after, most)
-			for _, u := range part {
-				after, u.LockedUntil, u.Fed = u.ID, 0, false
-				standing := s.standing(r, u, client)
-				if standing.Decision != access.Admitted && standing.Decision != access.ThirdPartyWebsite { // which closes only the website
-					continue
-				}
-
-				if len(found) == most {
-					next = found[most-1].Subject.User.ID
-					return nil
-				}
-
-				found = append(found, standing)
-			}
-
-			if len(part) < most {
-				return nil
-			}
-		}
-
-		next = after
-		return nil
-	})
-	return found, next, err
-}
-
-// candidates returns up to most users after an id whom the roles and groups of a client allow.
-func candidates(r *store.Reader, client *iam.Client, after iam.ID, most int) (users []iam.User) {
-	if !client.Restricted() {
-		return r.Users(after, most)
-	}
-
-	roles := client.NamedRoles()
-	groups := slices.Concat(access.GroupsWithin(r, client.NamedGroups()), access.GroupsGiving(r, roles...))
-	for _, id := range r.PeopleAfter(roles, groups, after, most) {
-		u, _ := r.User(id)
-		users = append(users, u)
-	}
-	return users
 }

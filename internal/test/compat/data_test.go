@@ -96,6 +96,11 @@ func (d recordedData) testBackup(t *testing.T) {
 	n := d.newNodeAsRecorded(t)
 	n.env = append(n.env, "KEYSTONE_SECRET="+d.ClusterSecret)
 	n.run("backup", "verify", fixture(d.release, "backup.ksb"))
+	report := n.run("access", "report", "--role", "admin", "--csv", "--backup", fixture(d.release, "backup.ksb"))
+	if !strings.Contains(string(report), "\nuser,") {
+		t.Errorf("the access report from the backup has no administrator:\n%s", report)
+	}
+
 	n.run("restore", fixture(d.release, "backup.ksb"))
 	d.checkWhole(n.start())
 	n.refuse("POST /api/v1/auth/refresh", `{"refresh_token":"`+d.Refresh+`"}`)

@@ -4,6 +4,8 @@ import { Overview } from "./overview/overview";
 import { lazyScreen } from "./ui/lazy";
 
 // Only Home is part of the first visit.
+const AccessReport = lazyScreen(async () => (await import("./audit/reports")).AccessReport);
+const AllAPIKeys = lazyScreen(async () => (await import("./audit/reports")).AllAPIKeys);
 const Analytics = lazyScreen(async () => (await import("./analytics/analytics")).Analytics);
 const Audit = lazyScreen(async () => (await import("./audit/audit")).Audit);
 const Backups = lazyScreen(async () => (await import("./backups/backups")).Backups);
@@ -48,6 +50,8 @@ export const screens: Screen[] = [
 	{ path: "/clients", title: "Applications", area: "Applications", scopes: ["read:clients"], component: Clients, also: "clients apps services secret api keys oauth openid connect saml redirect access claims explain token workload kubernetes" },
 	{ path: "/audit", title: "Audit log", area: "Activity", scopes: ["read:audit"], component: Audit, also: "events history activity security logs who changed" },
 	{ path: "/sessions", title: "Sessions", area: "Activity", scopes: ["read:users"], component: Sessions, also: "logout log out sign out signed in devices" },
+	{ path: "/access-report", title: "Access report", area: "Activity", scopes: ["read:users"], component: AccessReport, also: "auditor review who can holders csv" },
+	{ path: "/api-keys", title: "API keys", area: "Activity", scopes: ["read:users"], component: AllAPIKeys, also: "auditor unused scripts" },
 	{ path: "/analytics", title: "Analytics", area: "Activity", scopes: ["read:cluster"], component: Analytics, also: "statistics charts graphs reports logins usage" },
 	{ path: "/cluster", title: "Nodes", area: "Cluster", scopes: ["read:cluster"], component: ClusterScreen, also: "raft leader servers health" },
 	{ path: "/listeners", title: "Listeners", area: "Cluster", scopes: ["read:cluster"], component: Listeners, also: "ldap radius radsec ports" },

@@ -30,7 +30,7 @@ const open = (options) => openConsole(browser, cluster, options);
 const tabs = (path, names) => [path, ...names.map((name) => `${path}&tab=${name}`)];
 const screens = [
 	...["", "/users", "/users?new=1", "/organizations", "/sessions", "/groups", "/groups?new=1", "/providers", "/providers?new=1", "/roles", "/roles?new=1", "/clients", "/clients?new=1", "/webhooks", "/webhooks?new=1", "/scopes"],
-	...["/analytics", "/analytics?span=week", "/audit", "/cluster", "/listeners", "/certificates", "/keys", "/backups?tab=schedule", "/imports", "/settings", "/settings?open=KEYSTONE_REGISTRATION"],
+	...["/analytics", "/analytics?span=week", "/audit", "/access-report", "/access-report?role=user", "/api-keys", "/cluster", "/listeners", "/certificates", "/keys", "/backups?tab=schedule", "/imports", "/settings", "/settings?open=KEYSTONE_REGISTRATION"],
 	...["branding", "mail"].map((tab) => `/settings?tab=${tab}`),
 	...tabs(`/users?open=${cluster.person}`, ["profile", "access", "credentials", "sessions", "history"]),
 	...tabs("/groups?open=Customer care", ["applications", "roles", "managers", "settings", "history"]),

@@ -21,8 +21,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-func accessCommand() *cobra.Command {
-	return cli.Group("access", "Find out who can use an application, and why", explainCommand(), reportCommand())
+// AccessCommand returns keystone access. addReader comes from the package of the backup commands, which imports this one.
+func AccessCommand(addReader func(*cobra.Command) BackupReader) *cobra.Command {
+	return cli.Group("access", "Find out who has access, and why", explainCommand(), reportCommand(addReader))
 }
 
 func explainCommand() *cobra.Command {
@@ -123,63 +124,6 @@ func jsonLines[V any](members map[string]V) string {
 		_ = encoder.Encode(members[name]) // the value was decoded from JSON, so it can be encoded
 	}
 	return strings.TrimSuffix(lines.String(), "\n")
-}
-
-func reportCommand() *cobra.Command {
-	asCSV := false
-	cmd := named("report", "CLIENT_ID", "List who can use an application", "  keystone access report gitea\n  keystone access report gitea --csv > gitea.csv",
-		func(ctx context.Context, cmd *cobra.Command, c *client.Client, clientID string) error {
-			if asCSV {
-				return c.ExportAccessReport(ctx, clientID, cli.Data(cmd.OutOrStdout()))
-			}
-
-			all := api.AccessReport{ClientID: clientID, Users: []api.AccessUser{}}
-			if err := walkShowing(cmd, client.ListQuery{PerPage: 100}, func(q client.ListQuery) (*string, error) {
-				part, err := c.AccessReport(ctx, clientID, q)
-				all.Users = append(all.Users, part.Users...)
-				all.SiteUsers, all.Clients = part.SiteUsers, part.Clients
-				all.Restricted = part.Restricted
-				return part.NextCursor, err
-			}); err != nil {
-				return err
-			}
-
-			slices.SortFunc(all.Users, func(a, b api.AccessUser) int { return strings.Compare(a.Username, b.Username) })
-			rows := make([]table.Row, 0, len(all.Users))
-			for _, u := range all.Users {
-				rows = append(rows, table.Row{u.Username, u.Email, yes(u.HasSecondFactor), withKeys(cmp.Or(pathLines(u.Paths), "everybody"), u.APIKeys)})
-			}
-
-			for _, caller := range all.Clients {
-				rows = append(rows, table.Row{caller.ClientID, "", "", withKeys(describeCaller(caller), caller.APIKeys)})
-			}
-
-			for _, u := range all.SiteUsers {
-				rows = append(rows, table.Row{printable(u.Username), "", yes(u.HasSecondFactor), printable(u.Through())})
-			}
-			return cli.Present(cmd, all, table.Row{"username", "email", "second factor", "through"}, rows)
-		})
-
-	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV, for spreadsheets")
-	cmd.MarkFlagsMutuallyExclusive("csv", "json")
-	return cmd
-}
-
-func describeCaller(c api.AccessClient) string {
-	switch {
-	case c.IsService && c.ForPeople:
-		return "client, for itself and for people"
-	case c.IsService:
-		return "client, for itself"
-	}
-	return "client, for people"
-}
-
-func withKeys(through string, keys int) string {
-	if keys == 0 {
-		return through
-	}
-	return fmt.Sprintf("%s\nAPI keys: %d", through, keys)
 }
 
 // accessFlags defines the flags for the access rules of a client.

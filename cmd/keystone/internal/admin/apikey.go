@@ -17,13 +17,7 @@ import (
 )
 
 func apiKeyCommand() *cobra.Command {
-	return cli.Group("api-key", "Manage the API keys of people and services", apiKeyCreateCommand(),
-		aboutAPIKeys(&cobra.Command{
-			Use:     "list",
-			Short:   "List the API keys of a person or a service",
-			Args:    cobra.NoArgs,
-			Example: "  keystone api-key list --user ada\n  keystone api-key list --client billing --json",
-		}, listAPIKeys),
+	return cli.Group("api-key", "Manage the API keys of people and services", apiKeyCreateCommand(), apiKeyListCommand(),
 		aboutAPIKeys(&cobra.Command{
 			Use:     "revoke ID",
 			Short:   "Revoke an API key on all nodes",
@@ -35,17 +29,21 @@ func apiKeyCommand() *cobra.Command {
 
 // aboutAPIKeys adds the flags --user and --client, which name the owner of the keys, and passes that owner to run.
 func aboutAPIKeys(cmd *cobra.Command, run func(context.Context, *cobra.Command, *client.Client, client.KeyOwner) error) *cobra.Command {
-	var owner client.KeyOwner
-	cmd = cli.JSONFlag(operator.Command(cmd))
-	cmd.Flags().StringVar(&owner.User, "user", "", "id, username or email address of the person who owns the key")
-	cmd.Flags().StringVar(&owner.Client, "client", "", "client_id of the service that owns the key")
+	owner := keyOwnerFlags(cli.JSONFlag(operator.Command(cmd)))
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if (owner.User == "") == (owner.Client == "") {
 			return errors.New("name the key's owner with either --user or --client")
 		}
-		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return run(ctx, cmd, c, owner) })
+		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return run(ctx, cmd, c, *owner) })
 	}
 	return cmd
+}
+
+func keyOwnerFlags(cmd *cobra.Command) *client.KeyOwner {
+	var owner client.KeyOwner
+	cmd.Flags().StringVar(&owner.User, "user", "", "id, username or email address of the person who owns the key")
+	cmd.Flags().StringVar(&owner.Client, "client", "", "client_id of the service that owns the key")
+	return &owner
 }
 
 func apiKeyCreateCommand() *cobra.Command {
@@ -80,22 +78,6 @@ func apiKeyCreateCommand() *cobra.Command {
 	flags.String(&r.Application, "application", "with --user: client_id of the API or application that the key is for. "+
 		"The key gets its audiences and claims. An API accepts only the keys that name it. If the user loses access, the key stops working")
 	return cmd
-}
-
-func listAPIKeys(ctx context.Context, cmd *cobra.Command, c *client.Client, owner client.KeyOwner) error {
-	all, err := c.APIKeys(ctx, owner)
-	if err != nil {
-		return err
-	}
-
-	rows := make([]table.Row, 0, len(all.APIKeys))
-	for _, k := range all.APIKeys {
-		if k.Suspended {
-			k.Name += " (suspended)"
-		}
-		rows = append(rows, table.Row{k.Name, strings.Join(k.Scopes, " "), k.Application, moment(&k.ExpiresAt), moment(k.LastUsedAt), k.ID})
-	}
-	return cli.Present(cmd, all, table.Row{"name", cli.Optional("scopes"), "application", "expires", cli.Optional("last used"), "id"}, rows)
 }
 
 func revokeAPIKey(ctx context.Context, cmd *cobra.Command, c *client.Client, owner client.KeyOwner) error {

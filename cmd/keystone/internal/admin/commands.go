@@ -7,7 +7,6 @@ import (
 // Commands returns the commands of this package, for the root command.
 func Commands() []*cobra.Command {
 	return []*cobra.Command{
-		accessCommand(),
 		adminCommand(),
 		analyticsCommand(),
 		apiKeyCommand(),

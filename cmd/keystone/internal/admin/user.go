@@ -169,6 +169,9 @@ func showUser(cmd *cobra.Command, u api.User) error {
 	if u.LastLogin != nil {
 		rows = append(rows, table.Row{"last login", moment(u.LastLogin)})
 	}
+	if u.LastUsed != nil {
+		rows = append(rows, table.Row{"last used", moment(u.LastUsed)})
+	}
 
 	rows = append(rows, helpDeskRows(u)...)
 	return cli.Present(cmd, u, table.Row{"", u.Username}, rows)

@@ -8,19 +8,19 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/manage/accessreport"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
 )
 
 var userColumns = []string{
 	"username", "email", "first_name", "last_name", "display_name", "active", "groups", "roles", "last_login", "id",
-	"external_id",
+	"external_id", "last_used",
 }
 
 // userCSV prints the same columns as the console's export, under the names that keystone import reads.
@@ -74,15 +74,10 @@ func (c *userCSV) print(cmd *cobra.Command, _ api.Page) error {
 }
 
 func userRecord(u api.User) []string {
-	lastLogin := ""
-	if u.LastLogin != nil {
-		lastLogin = u.LastLogin.Format(time.RFC3339)
-	}
-
 	active := strconv.FormatBool(u.IsActive && u.NoAccess == "")
 	record := []string{
 		u.Username, u.Email, u.FirstName, u.LastName, u.DisplayName, active, listCell(importableGroups(u)), listCell(u.Roles),
-		lastLogin, u.ID, u.ExternalID,
+		accessreport.TimeCell(u.LastLogin), u.ID, u.ExternalID, accessreport.TimeCell(u.LastUsed),
 	}
 	for i, cell := range record {
 		record[i] = textfile.SpreadsheetText(cell)

@@ -94,7 +94,7 @@ func checkRefusal(v *visitor) {
 	}
 	var report bytes.Buffer
 	v.must(nil, v.operator.ExportAccessReport(ctx, v.name, &report))
-	if _, rows, _ := strings.Cut(report.String(), "\n"); rows != said.UserID+","+v.name+","+v.name+"@example.org,'=1+1;'@x,false,"+path+"\n" {
+	if _, rows, _ := strings.Cut(report.String(), "\n"); rows != said.UserID+","+v.name+","+v.name+"@example.org,'=1+1;'@x,false,"+path+",0\n" {
 		v.t.Errorf("the report is %q", report.String())
 	}
 	if found, err := v.operator.Users(ctx, client.UserQuery{Group: v.department()}); err != nil || found.Total != 1 {

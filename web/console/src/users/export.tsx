@@ -28,6 +28,7 @@ const columns: Record<string, (user: User) => string | null | undefined> = {
 	last_login: (user) => user.last_login,
 	id: (user) => user.id,
 	external_id: (user) => user.external_id,
+	last_used: (user) => user.last_used,
 };
 
 // optionalCells returns a user's cells in the columns that are written only if somebody has a value.

@@ -79,7 +79,8 @@ function About({ user }: { user: User }) {
 		<>
 			{user.email || user.username} · {user.organization && <><OrganizationLink name={user.organization} /> · </>}
 			<State user={user} /> · {user.is_outsider && !user.organization && "outsider · "}{user.last_login ? "signed in " : "has never signed in"}
-			{user.last_login && <Time at={user.last_login} />} <Origin of={user} />
+			{user.last_login && <Time at={user.last_login} />}
+			{user.last_used && user.last_used !== user.last_login && <> · last used <Time at={user.last_used} /></>} <Origin of={user} />
 		</>
 	);
 }
