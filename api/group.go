@@ -82,12 +82,14 @@ type MembersRequest struct {
 	Add    []string `json:"add,omitzero"`
 	Remove []string `json:"remove,omitzero"`
 	// When the memberships of everyone in `add` expire, even if they are already members. If this field is absent, new
-	// memberships never expire, and existing ones stay unchanged.
+	// memberships last as long as the group allows, and existing ones stay unchanged.
 	Until *time.Time `json:"until,omitzero"`
 	// If true, `until` shortens no existing membership.
 	KeepLonger bool `json:"keep_longer,omitzero"`
 	// If true, the existing memberships of the people in `add` no longer expire. Leave `until` out.
 	Permanent bool `json:"permanent,omitzero"`
+	// Why the change is made, in at most 300 characters. The audit log keeps this text, even after the user is deleted.
+	Reason string `json:"reason,omitzero"`
 }
 
 // MembersChanged holds the number of memberships that the request added, removed and updated.
@@ -97,6 +99,8 @@ type MembersChanged struct {
 	Updated int `json:"updated,omitzero"` // The number of memberships whose expiry time was set, changed or removed.
 	// The number of people in `add` whose account has expired, or expires before the end that `until` or `permanent` asks for.
 	ExpireSooner int `json:"expire_sooner,omitzero"`
+	// When the new memberships end. Present only if the request named no end, and the group limits the length of memberships.
+	Until *time.Time `json:"until,omitzero"`
 }
 
 // GroupMember is a direct member of a group.

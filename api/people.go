@@ -45,6 +45,8 @@ type UpdateUserRequest struct {
 	Organization *string `json:"organization,omitzero"`
 	// When the account expires. Its sessions and tokens stop working at the same time. Null means never.
 	ExpiresAt Patch[*time.Time] `json:"expires_at,omitzero"`
+	// Why the change is made, in at most 300 characters. The audit log keeps this text, even after the user is deleted.
+	Reason string `json:"reason,omitzero"`
 }
 
 // RolesRequest replaces the roles of a user.

@@ -10,6 +10,7 @@ const (
 	RuleClockWrong         = "clock_wrong"           // the node's clock is wrong, so it accepts administration only on its own machine
 	RuleBusy               = "busy"                  // the node is overloaded: send the request again after Retry-After
 	RuleNoEndpoint         = "no_endpoint"           // the node serves nothing at the path
+	RuleMaxMembership      = "max_membership"        // a membership would last longer than its group allows
 	RuleLockedDown         = "locked_down"           // only a recovery or a false alarm ends a lock-down
 	RuleProtected          = "protected"             // an imported row would join a protected role or group
 	RuleEmpty              = "empty"                 // a value that selects or limits is empty

@@ -33,6 +33,8 @@ type CreateUserRequest struct {
 	// Set to true for an account of a load test. Its sign-ins and tokens are left out of the analytics, but not out of the audit log. This
 	// requires the scope admin:cluster and a username that begins with "bench-". Renaming the account makes it an ordinary one.
 	LoadTest bool `json:"load_test,omitzero"`
+	// Why the change is made, in at most 300 characters. The audit log keeps this text, even after the user is deleted.
+	Reason string `json:"reason,omitzero"`
 }
 
 // User is a person's account. It never includes a password or a password hash.

@@ -23,7 +23,7 @@ func (c *RequestAccess) Validate() error {
 	if c.Request.ID.IsZero() {
 		return iam.Errorf(iam.InternalError, "An access request needs an id.")
 	}
-	return iam.CheckName("reason", c.Request.Reason, iam.MaxRequestReason)
+	return checkReason(c.Request.Reason)
 }
 
 func (c *RequestAccess) apply(tx *store.Tx, m Meta) (any, error) {
@@ -87,7 +87,12 @@ func auditRequest(tx *store.Tx, m Meta, kind string, a iam.AccessRequest, more .
 	if client, exists := tx.Client(a.Client); exists {
 		details = append(details, "application="+client.ClientID)
 	}
-	granted(tx, m, kind, a.User.String(), append(details, more...))
+
+	details = append(details, more...)
+	if a.Reason != "" && m.Version.Has(iam.GrantsAreAccountable) {
+		details = append(details, reasonInAudit(a.Reason))
+	}
+	granted(tx, m, kind, a.User.String(), details)
 }
 
 // RequestAnswer is what becomes of an access request.

@@ -106,6 +106,7 @@ func grantedToUser(tx *store.Tx, m Meta, was, is iam.User, reason string) {
 	granted(tx, m, "user.roles_changed", id, roles)
 	grantedGroups(tx, m, was, is)
 	grantedEnds(tx, m, was, is)
+	grantedForReason(tx, m, was, is)
 	grantedMarks(tx, m, id, &was, &is)
 	grantedOrganization(tx, m, was, is)
 }

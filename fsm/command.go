@@ -50,6 +50,7 @@ type Origin struct {
 	Language string `cbor:"-"` // that the caller reads, as in Accept-Language; for emails
 
 	Source iam.MembershipSource `cbor:"-"` // of the roles and groups that the request gives; see SourceRecorder
+	Reason string               `cbor:"-"` // that the caller gives for them; see ReasonRecorder
 
 	Receipts  *Receipts      `cbor:"-"` // collects the receipts of the request, if anybody wants them
 	Diagnosis *iam.Diagnosis `cbor:"-"` // collects why the request failed, if anybody wants to know
@@ -68,6 +69,8 @@ type Meta struct {
 	later bool
 	// cause is why sessions end, where that is worth telling; see iam.EndedSession.
 	cause iam.Cause
+	// givenReason is why the actor changes a user; see grantedForReason.
+	givenReason string
 	// inferred says that nobody is known to have decided a loss of roles or groups; see doubtKeys.
 	inferred bool
 	// suspendsKeys says that API keys and device passwords are suspended instead of removed; see feeding.signingOut.

@@ -228,11 +228,14 @@ type ChangeMembers struct {
 	Remove []iam.ID `cbor:"3,keyasint,omitempty"`
 	// IfVersion is the version of the group against which the proposer's permission was checked.
 	IfVersion uint64 `cbor:"4,keyasint,omitempty"`
-	// Until is when the memberships in Add end, including existing ones unless KeepTerms is set. 0 means never.
+	// Until is when the memberships in Add end, including existing ones unless KeepTerms is set. 0 means never,
+	// or with KeepTerms, as long as the group allows.
 	Until  iam.Time             `cbor:"360,keyasint,omitempty"`
 	Source iam.MembershipSource `cbor:"361,keyasint,omitempty"` // as in CreateUser
 	// KeepTerms leaves an active membership unchanged if its terms cover Until; see iam.MembershipTerms.Covers.
 	KeepTerms bool `cbor:"215,keyasint,omitempty"`
+	// Reason is why the actor makes the change. Only the audit log keeps it.
+	Reason string `cbor:"1760,keyasint,omitempty" since:"12"`
 }
 
 // MembersOutcome is the result of ChangeMembers.
@@ -241,6 +244,8 @@ type MembersOutcome struct {
 	Removed int `cbor:"2,keyasint,omitempty"`
 	Done    int `cbor:"3,keyasint,omitempty"`   // how many users were processed: Add first, then Remove
 	Updated int `cbor:"360,keyasint,omitempty"` // members whose end has changed
+	// Until is when the new memberships end, if the group's limit has decided that.
+	Until iam.Time `cbor:"1760,keyasint,omitempty"`
 }
 
 func (c *ChangeMembers) event() Event { return Event{"group.members_changed", c.Group.String()} }
@@ -250,7 +255,7 @@ func (c *ChangeMembers) Validate() error {
 	if len(c.Add)+len(c.Remove) > MaxMemberChanges {
 		return iam.Errorf(iam.InternalError, "Keystone can add or remove at most %d group members at a time.", MaxMemberChanges)
 	}
-	return checkMoments(moment{"until", c.Until})
+	return cmp.Or(checkMoments(moment{"until", c.Until}), checkReason(c.Reason))
 }
 
 func (c *ChangeMembers) apply(tx *store.Tx, m Meta) (any, error) {
@@ -265,6 +270,7 @@ func (c *ChangeMembers) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, wholeOrganizationIsFixed()
 	}
 
+	m.givenReason = c.Reason
 	var out MembersOutcome
 	if err := tx.Attempt(func() error { return c.changeUsers(tx, m, &out) }); err != nil {
 		return nil, err
@@ -320,8 +326,16 @@ func (c *ChangeMembers) addMember(tx *store.Tx, m Meta, old iam.User, out *Membe
 		out.Updated++
 	}
 
-	u.ExpiresAt = access.AccountEndWith(momentOf(tx, m), old, c.Group, c.Until)
-	u = u.WithTerms(iam.MembershipTerms{ID: c.Group, Until: c.Until})
+	limit := access.LimitOfMemberships(&tx.Reader, c.Group)
+	until := limit.Shorten(c.Until, m.At)
+	if leavesEndOpen := c.KeepTerms && c.Until == 0; leavesEndOpen {
+		out.Until = until
+	} else if err := limit.Check(c.Until, m.At); err != nil {
+		return err
+	}
+
+	u.ExpiresAt = access.AccountEndWith(momentOf(tx, m), old, c.Group, until)
+	u = u.WithTerms(iam.MembershipTerms{ID: c.Group, Until: until})
 	return regroupUser(tx, m, old, u, c.Source)
 }
 

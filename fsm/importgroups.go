@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -145,8 +146,15 @@ func (b *importing) group(row ImportedGroup) {
 
 // writeGroup replaces the stored group, or refuses the row.
 func (b *importing) writeGroup(row ImportedGroup, here, g iam.Group) (isWritten bool) {
+	actorID, _ := iam.ParseID(b.m.Actor) // zero for a client and the operator
+	actor, _ := b.tx.User(actorID)
+	err := access.CheckNestingBy(&b.tx.Reader, actor, here, g)
+	if err == nil {
+		err = replaceGroup(b.tx, b.m, here, g)
+	}
+
 	var refusal *iam.Error
-	if !errors.As(replaceGroup(b.tx, b.m, here, g), &refusal) {
+	if !errors.As(err, &refusal) {
 		b.auditGroup(here, g)
 		return true
 	}

@@ -94,7 +94,33 @@ func (b *importing) takeMemberships(u *iam.User, old iam.User, row ImportedUser,
 	}
 
 	rec.Memberships = terms
+	b.withholdOwnGrants(u, old)
+
+	wanted := *u
 	settleMembershipsWith(b.tx, b.m, old, u, iam.SourceImport, b.defaultRoles)
+	for _, t := range u.Memberships {
+		if theirs, _ := wanted.RecordedTerms(t.ID); t.Until != theirs.Until {
+			b.noteRule(iam.RuleMaxMembership, "groups", "the membership in the group "+groupName(b.tx)(t.ID)+
+				" got an end date, because Keystone limits the length of this group's memberships")
+		}
+	}
+}
+
+// withholdOwnGrants leaves out the memberships that the importing user may not give to themselves, or extend.
+func (b *importing) withholdOwnGrants(u *iam.User, old iam.User) {
+	if old.ID.IsZero() || old.ID.String() != b.m.Actor {
+		return
+	}
+
+	for _, group := range access.GrantsForSecondPerson(&b.tx.Reader, old, *u) {
+		if old.IsMember(group) {
+			*u = u.WithTerms(access.TermsOf(&b.tx.Reader, old, group))
+		} else {
+			*u = u.WithoutMemberships(func(id iam.ID) bool { return id == group })
+		}
+		b.note("groups", "your own membership in the group "+groupName(b.tx)(group)+
+			" was not added or extended, because that requires a second person. Ask another administrator")
+	}
 }
 
 // withholdWithoutRule leaves out a membership from a provider that has no rule for it here, because nothing would ever

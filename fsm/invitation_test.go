@@ -302,3 +302,26 @@ func TestInvitationEndsWhenItsGroupAdministersDevices(t *testing.T) {
 	m.do(&DeleteClient{ID: program(9, "").ID})
 	m.refuse(acceptAsNewcomer(1, 6), iam.InvalidRequest)
 }
+
+func TestReasonOfARequestIsAuditedSinceVersion12(t *testing.T) {
+	for version, want := range map[uint64]bool{11: false, 12: true} {
+		m := start(t)
+		m.atVersion(version)
+		for _, cmd := range append([]Command{initialize(), &CreateUser{User: person(1, "ann", roleAdmin)}, &CreateUser{User: person(2, "bob")}}, managedGuests()...) {
+			m.do(cmd)
+		}
+
+		request := askFor(1, ann, guestsGroup)
+		request.Request.Reason = "For the release notes"
+		for _, cmd := range []Command{request, &AnswerAccessRequest{ID: request.Request.ID, Answer: ApproveRequest}} {
+			m.do(cmd)
+			m.view(func(r *store.Reader) {
+				entries := r.Audit(0, 100)
+				last := entries[len(entries)-1]
+				if strings.HasSuffix(last.Reason, ` reason="For the release notes"`) != want {
+					t.Errorf("at version %d: %s %s", version, last.Type, last.Reason)
+				}
+			})
+		}
+	}
+}

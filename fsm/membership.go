@@ -35,6 +35,7 @@ func checkMemberships(u iam.User) error {
 }
 
 // settleMemberships records the source of each role and group that a user gains, or whose terms name no source. It
+// ends such a membership within its group's limit, unless a provider gives it, which would just give it again. It
 // drops the terms of memberships that the user no longer has. old is zero for a new user.
 func settleMemberships(tx *store.Tx, m Meta, old iam.User, u *iam.User, source iam.MembershipSource) {
 	settleMembershipsWith(tx, m, old, u, source, defaultRoleCache{})
@@ -49,6 +50,9 @@ func settleMembershipsWith(tx *store.Tx, m Meta, old iam.User, u *iam.User, sour
 			t, recorded = old.RecordedTerms(id)
 		} else if t.Source == 0 {
 			t.Source, t.Provider = sourceOfMembership(tx, m, *u, id, source)
+			if !u.Has(id) && t.Provider.IsZero() {
+				t.Until = access.LimitOfMemberships(&tx.Reader, id).Shorten(t.Until, m.At)
+			}
 			recorded = recorded || !t.Provider.IsZero() || !u.Has(id) || !roles.isDefaultRole(tx, id)
 		}
 
@@ -154,7 +158,10 @@ func suspendMembershipsFrom(tx *store.Tx, m Meta, user, provider iam.ID) {
 
 // grantedEnds records the ends of memberships that were set, moved or removed.
 func grantedEnds(tx *store.Tx, m Meta, was, is iam.User) {
-	var changes []string
+	granted(tx, m, store.AuditMembershipEnd, is.ID.String(), changedEnds(tx, was, is))
+}
+
+func changedEnds(tx *store.Tx, was, is iam.User) (changes []string) {
 	for _, t := range is.Memberships {
 		if before, _ := was.RecordedTerms(t.ID); before.Until != t.Until {
 			name := markedGroupName(tx)
@@ -164,6 +171,5 @@ func grantedEnds(tx *store.Tx, m Meta, was, is iam.User) {
 			changes = append(changes, name(t.ID)+"="+expiryText(t.Until))
 		}
 	}
-
-	granted(tx, m, store.AuditMembershipEnd, is.ID.String(), changes)
+	return changes
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -15,6 +16,8 @@ type CreateUser struct {
 	// Link is the provider identity of a user who signed up without a password. Link.User is the new user's id.
 	Link   *iam.Link            `cbor:"2,keyasint,omitempty"`
 	Source iam.MembershipSource `cbor:"360,keyasint,omitempty"` // of the roles and groups; 0: an administrator
+	// Reason is why the actor makes the change. Only the audit log keeps it.
+	Reason string `cbor:"1760,keyasint,omitempty" since:"12"`
 }
 
 func (c *CreateUser) event() Event { return Event{"user.created", c.User.ID.String()} }
@@ -29,7 +32,7 @@ func (c *CreateUser) Validate() error {
 			return err
 		}
 	}
-	return checkUser(c.User)
+	return cmp.Or(checkUser(c.User), checkReason(c.Reason))
 }
 
 // settleUser sets the derived fields of a changed user, whoever makes the change. old is zero for a new user.
@@ -111,6 +114,7 @@ func (c *CreateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	settleMemberships(tx, m, iam.User{}, &u, c.Source)
 	setProvisioner(tx, m, iam.User{}, &u, c.Source)
 	u.CreatedAt, u.PasswordChangedAt = m.At, m.At
+	m.givenReason = c.Reason
 	return changeUser(tx, m, iam.User{}, u, cause{}), nil
 }
 
@@ -166,12 +170,14 @@ type UpdateUser struct {
 	FalseAlarm bool `cbor:"230,keyasint,omitempty"`
 	// Confirms says that an administrator confirms the person in place of the provider that owns their account.
 	Confirms bool `cbor:"270,keyasint,omitempty"`
+	// Reason is why the actor makes the change. Only the audit log keeps it.
+	Reason string `cbor:"1760,keyasint,omitempty" since:"12"`
 }
 
 func (c *UpdateUser) event() Event { return Event{"user.updated", c.User.ID.String()} }
 
 // Validate implements Command.
-func (c *UpdateUser) Validate() error { return checkUser(c.User) }
+func (c *UpdateUser) Validate() error { return cmp.Or(checkUser(c.User), checkReason(c.Reason)) }
 
 func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	old, ok := tx.User(c.User.ID)
@@ -229,7 +235,7 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 		granted(tx, m, "user.confirmed", u.ID.String(), []string{u.Ownership.Name})
 	}
 
-	m.inferred = c.Inferred
+	m.inferred, m.givenReason = c.Inferred, c.Reason
 	why := cause{sparedBefore: dating}
 	if c.FalseAlarm && u.Active {
 		why.reason = falseAlarm

@@ -124,6 +124,7 @@ import (
 //	groups_by_role           role id, group id → group id
 //	groups_by_parent         parent's id, group id → group id
 //	groups_by_manager        id of a group in managed_by, group id → group id
+//	groups_by_requests       organization's id or zero, id of a group that allows requests → group id
 //	groups_by_source         SHA-256 of provider id and folded key there → id
 //	groups_by_organization   organization's id, group id → group id
 //	organizations            id → iam.Organization
@@ -220,6 +221,7 @@ var (
 			// It needs no new layout: a program without this index refuses every state in which a group has managers.
 			{bucket: "groups_by_manager", keys: func(g *iam.Group) [][]byte { return ids(g.ManagedBy) }},
 			{bucket: "groups_by_organization", keys: organizationKeys}, // needs no new layout either
+			{bucket: "groups_by_requests", keys: requestKeys, since: 5},
 		},
 	}
 	scopes = table[iam.Scope]{

@@ -71,6 +71,19 @@ func (r *Reader) GroupsManagedBy(managers iam.ID, most int) []iam.ID {
 	return r.idsUnder("groups_by_manager", managers, iam.ID{}, most)
 }
 
+// GroupsAllowingRequests returns the ids of the groups that allow access requests, among those of one organization.
+// The zero id stands for the groups without an organization.
+func (r *Reader) GroupsAllowingRequests(organization iam.ID) []iam.ID {
+	return r.idsUnder("groups_by_requests", organization, iam.ID{}, math.MaxInt)
+}
+
+func requestKeys(g *iam.Group) [][]byte {
+	if !g.AllowRequests {
+		return nil
+	}
+	return [][]byte{g.Organization[:]}
+}
+
 // MembersOf returns the ids of up to most direct members of a group after the given id, in the order of ids.
 func (r *Reader) MembersOf(group, after iam.ID, most int) []iam.ID {
 	return r.idsUnder("users_by_group", group, after, most)

@@ -14,7 +14,7 @@ import (
 // layout is the version of the bucket tree within a Format. New tables don't raise it, because Open creates missing buckets. A new
 // index on an existing table raises it and sets its since field to the new number, so that it is built from the rows. Unlike a new
 // Format, a new layout still allows a downgrade.
-const layout = 4
+const layout = 5
 
 // prepare creates the buckets that the file lacks, and brings the file to the current layout.
 func prepare(db *boltfile.File) error {

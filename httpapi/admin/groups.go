@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/httpapi/render"
 	"github.com/keystone-auth/keystone/internal/access"
@@ -15,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/manage/accessreport"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/internal/state"
+	"github.com/keystone-auth/keystone/internal/text/typed"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -391,11 +393,14 @@ func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.
 		Until:       until,
 		ReplacesEnd: r.Permanent || (r.Until != nil && !r.KeepLonger),
 		By:          by(x),
-		Origin:      x.Origin(),
+		Origin:      originWithReason(x, r.Reason),
 	})
 
 	x.Reflects(index)
 	out = api.MembersChanged{Added: done.Added, Removed: done.Removed, Updated: done.Updated}
+	if done.Until != 0 {
+		out.Until = new(done.Until.Std())
+	}
 	if r.Until == nil && !r.Permanent {
 		until = x.Now // an account that has expired already is always worth a note
 	}
@@ -403,6 +408,13 @@ func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.
 		out.ExpireSooner, err = a.Accounts.CountExpiringBefore(add, until)
 	}
 	return out, err
+}
+
+// originWithReason is the origin of a request that says why it changes a user.
+func originWithReason(x *engine.Exchange, reason string) fsm.Origin {
+	o := x.Origin()
+	o.Reason = typed.Line(reason)
+	return o
 }
 
 // endOfAdded reads the end of the memberships that a request adds.

@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
+	"github.com/keystone-auth/keystone/internal/text/typed"
 )
 
 func (a *API) userRoutes() []engine.Route {
@@ -256,7 +257,7 @@ func (a *API) createUser(ctx context.Context, x *engine.Exchange, r api.CreateUs
 		create = a.Accounts.CreateColleague
 	}
 
-	user, index, err := create(ctx, x.Origin(), accounts.NewUser{
+	user, index, err := create(ctx, originWithReason(x, r.Reason), accounts.NewUser{
 		Username:           r.Username,
 		Email:              r.Email,
 		Password:           r.Password,
@@ -315,6 +316,7 @@ func (a *API) updateUser(ctx context.Context, x *engine.Exchange, r api.UpdateUs
 		return api.User{}, err
 	}
 
+	t.Origin.Reason = typed.Line(r.Reason)
 	change := accounts.UserChange{
 		Username:           r.Username,
 		Email:              r.Email,

@@ -32,12 +32,13 @@ func splitRoles(u *iam.User) (lasting []iam.ID, temporary, untilExpiry []string)
 }
 
 // ExportedMemberships returns the memberships whose terms decide whether they count: those with an end date, those from
-// a provider, and those in a provider's group to which somebody else added the user.
+// a provider, and those in a provider's group to which somebody else added the user. It also returns those that are
+// older than their group's limit, to which an import would otherwise give an end.
 func (s *State) ExportedMemberships(u *iam.User) (all []api.ImportMembership) {
 	for _, id := range slices.Concat(u.Roles, u.Groups) {
 		t := access.TermsOf(s.Reader, *u, id)
 		g, _ := s.Group(id)
-		if t.Until == 0 && t.Provider.IsZero() && g.Provider.IsZero() {
+		if t.Until == 0 && t.Provider.IsZero() && g.Provider.IsZero() && !s.limitsMemberships(g) {
 			continue
 		}
 
@@ -79,4 +80,8 @@ func (s *State) keepsMemberships(before *State) bool {
 	keepsProviders := s.ProviderCount() == before.ProviderCount() && !slices.ContainsFunc(before.Providers(), providerChanged)
 	return keepsProviders && !slices.ContainsFunc(before.Groups(iam.ID{}, math.MaxInt), groupMoved) &&
 		!slices.ContainsFunc(before.Roles(iam.ID{}, math.MaxInt), namedRoleRenamed)
+}
+
+func (s *State) limitsMemberships(g iam.Group) bool {
+	return g.MaxMembership != 0 || (len(g.Parents) > 0 && access.LimitOfMemberships(s.Reader, g.ID).Seconds != 0)
 }

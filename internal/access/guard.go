@@ -204,6 +204,10 @@ func (a *Actor) obstacleTo(rule actionRule, t Target) *obstacle {
 	if o != nil && a.agent.Kind == iam.AgentAdministrator {
 		o = a.orAsOrganization(o, rule.action, t)
 	}
+
+	if o == nil {
+		o = a.needsSecondPerson(rule.action, t)
+	}
 	return o.within(rule)
 }
 

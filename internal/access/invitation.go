@@ -59,6 +59,12 @@ func MakerMayInvite(m Moment, i iam.Invitation) error {
 	if err := MayInvite(maker, i); err != nil {
 		return err
 	}
+	for _, group := range i.Groups {
+		if err := LimitOfMemberships(m.State, group).Check(i.Until, m.Now); err != nil {
+			return err
+		}
+	}
+
 	if maker.holds.Grants(iam.ScopeAdminUsers) && !maker.invitationOutlastsMaker(i) {
 		return nil
 	}
@@ -166,6 +172,26 @@ func GroupsToRequest(m Moment, u iam.User, c *iam.Client) (all []iam.Group) {
 		}
 	}
 
-	slices.SortFunc(all, func(a, b iam.Group) int { return cmp.Compare(iam.Fold(a.Name), iam.Fold(b.Name)) })
+	slices.SortFunc(all, byGroupName)
+	return all
+}
+
+func byGroupName(a, b iam.Group) int { return cmp.Compare(iam.Fold(a.Name), iam.Fold(b.Name)) }
+
+// GroupsTakingRequests returns up to most groups that take requests from a user, by name. The user may be in some.
+func GroupsTakingRequests(m Moment, u iam.User, most int) (all []iam.Group) {
+	m = m.ForManyDecisions()
+	for _, organization := range slices.Compact([]iam.ID{u.Organization, {}}) {
+		for _, id := range m.State.GroupsAllowingRequests(organization) {
+			if len(all) == most {
+				break
+			}
+			if g, _ := m.State.Group(id); TakesRequestFrom(m, g, u) {
+				all = append(all, g)
+			}
+		}
+	}
+
+	slices.SortFunc(all, byGroupName)
 	return all
 }

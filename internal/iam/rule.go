@@ -39,6 +39,7 @@ const (
 	RuleLockedDown    Rule = "locked_down"    // only a recovery or a false alarm ends a lock-down
 	RuleEmpty         Rule = "empty"          // a value that selects or limits is empty
 	RuleNewerFormat   Rule = "newer_format"   // a later release wrote the file
+	RuleMaxMembership Rule = "max_membership" // a membership would last longer than its group allows
 )
 
 // RuleUnknown is the rule for a name or id that no resource of a kind has, such as unknown_role or unknown_api_key.

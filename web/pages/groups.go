@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ const (
 	BadText           Code = "bad_text"
 	NotAllowedInGroup Code = "not_allowed_in_group"
 	OutlastsManager   Code = "outlasts_manager"
+	OutlastsLimit     Code = "outlasts_limit"
 	GroupConflict     Code = "group_conflict" // a limit is reached, or an identity provider decides
 	RequestGone       Code = "request_gone"
 	TooManyRequests   Code = "too_many_requests"
@@ -74,11 +76,19 @@ type WaitingRequest struct {
 	Person                 Person
 	Asked                  time.Time
 	MayApprove             bool
+	NeedsSecondPerson      bool // it is the manager's own request, which somebody else must approve
+	Limit                  TermLimit
+}
+
+// TermLimit is the longest membership that a group allows. The zero value is no limit.
+type TermLimit struct {
+	Length time.Duration
+	End    time.Time // of such a membership that begins now
 }
 
 // Term is how long access is to last, as it was entered: the fields "for" and "last_day".
 type Term struct {
-	For     string // NoEnd, or a key of TermLengths; "" = not chosen
+	For     string // NoEnd, a key of TermLengths, or a TermLimit's length, such as 336h0m0s; "" = not chosen
 	LastDay string // such as 2030-06-30; it replaces For
 }
 
@@ -107,6 +117,7 @@ type ManagedGroup struct {
 	Faults      []Fault
 
 	MayAdd, MayInvite bool
+	Limit             TermLimit
 	MayRename         bool
 	Delete            string // address of the page that asks; "" = the person may not delete the group
 	OnlyColleagues    bool   // the manager belongs to an organization, and can add nobody else
@@ -147,16 +158,24 @@ type Slip struct {
 	Applications       []string // names of those that a new account can use
 }
 
-// AskForAccess lets somebody ask for an application. It sends wanted and reason, or withdraw.
+// AskForAccess lets somebody ask for a group. It sends wanted and reason, or withdraw.
 type AskForAccess struct {
 	Form     Form
-	App      string
+	App      string   // that the group is to open; "" = any group can be chosen
+	Joined   []string // without App: names of the groups that take requests, and that the person is in
 	Groups   []string // names of those that can be asked for
 	Requests []OwnRequest
 	Admitted bool   // the person's roles and groups open the application by now
 	Open     string // address of the application; "" = not known
 	Reason   string // as it was entered
 	Faults   []Fault
+}
+
+func (p AskForAccess) heading(t *texts) string {
+	if p.App == "" {
+		return t.Request.Ask
+	}
+	return t.Request.Title
 }
 
 // OwnRequest is an access request as the person who has asked sees it.
@@ -208,13 +227,13 @@ type groupTexts struct {
 	Invite, InviteExplain, Note, People, InviteSubmit, Invitation, Used, Withdraw      string
 	Added, Removed, Approved, Declined, Withdrawn                                      string
 	UnknownPerson, BadLastDay, BadPeopleCount, BadText, NotAllowed, Conflict, Answered string
-	OutlastsManager, ChooseTerm, NoTerm                                                string
+	OutlastsManager, OutlastsLimit, Longest, OwnRequest, ChooseTerm, NoTerm            string
 	EndChanged, Unchanged, ExpiresSooner, AccountExpires                               string
 }
 
 type requestTexts struct {
 	Offer, Ask, Title, Explain, Group, Reason, Submit, Waiting, Declined, Withdraw string
-	Admitted, Open, Closed, TooMany                                                string
+	Admitted, Open, Closed, TooMany, Kept, NoGroups, Member, Approved, SignInAgain string
 }
 
 type joinTexts struct {
@@ -241,6 +260,7 @@ func (t *texts) groupSentence(code Code) (sentence string, known bool) {
 		TooManyRequests:   t.Request.TooMany,
 		WrongInvitation:   t.Join.WrongCode,
 		OutlastsManager:   g.OutlastsManager,
+		OutlastsLimit:     g.OutlastsLimit,
 		VisitExpired:      t.Join.VisitExpired,
 
 		NotAllowedForPerson: t.Organization.NotAllowed,
@@ -273,10 +293,24 @@ func (p ManagedGroup) aboutAdding(t *texts) string {
 	return t.Groups.AddExplain
 }
 
-// termChoices pairs each value of Term.For with its label.
-func (t *texts) termChoices() []Field {
+// termChoices pairs each value of Term.For that the limit allows with its label.
+func (t *texts) termChoices(limit TermLimit) []Field {
 	g := &t.Groups
-	return []Field{{g.Hours4, "4h"}, {g.Day1, "1d"}, {g.Days7, "7d"}, {g.Days30, "30d"}, {g.Days90, "90d"}, {g.NoEnd, NoEnd}}
+	all := []Field{{g.Hours4, "4h"}, {g.Day1, "1d"}, {g.Days7, "7d"}, {g.Days30, "30d"}, {g.Days90, "90d"}}
+	if limit.Length == 0 {
+		return append(all, Field{g.NoEnd, NoEnd})
+	}
+
+	all = slices.DeleteFunc(all, func(choice Field) bool { return TermLengths[choice.Value] >= limit.Length })
+	return append(all, Field{fill(g.Longest, "time", t.instant(limit.End)), limit.Length.String()})
+}
+
+// within returns the value of For to select: the longest time in place of one that the limit does not allow.
+func (term Term) within(limit TermLimit) string {
+	if limit.Length != 0 && (term.For == NoEnd || TermLengths[term.For] >= limit.Length) {
+		return limit.Length.String()
+	}
+	return term.For
 }
 
 func (m GroupMember) detail(t *texts) string {

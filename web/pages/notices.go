@@ -8,6 +8,8 @@ type AccountNotices struct {
 	FactorFrom time.Time
 	SetUp      string
 
+	Approved bool // an access request of the person was approved lately
+
 	LastSignIn  time.Time // before this one; zero = not shown
 	LastAddress string    // "" = not known
 	Failures    int       // failed sign-ins since LastSignIn

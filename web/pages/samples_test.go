@@ -283,9 +283,10 @@ var samples = []sample{
 				Person:     lena,
 				Asked:      now.Add(-time.Hour),
 				MayApprove: true,
-			}},
+				Limit:      TermLimit{Length: 48 * time.Hour, End: now.Add(48 * time.Hour)},
+			}, {ID: "2", Group: "Traders", Person: lena, Asked: now, NeedsSecondPerson: true}},
 		},
-		"changed requests groups approve-1 decline-1 for-1 last-day-1",
+		"changed requests groups approve-1 decline-1 for-1 last-day-1 own-2",
 	},
 	{
 		"group",
@@ -397,6 +398,7 @@ var samples = []sample{
 		},
 		"wanted reason request-submit waiting-1 declined-2",
 	},
+	{"ask-for-any-group", AskForAccess{Form: sent, Joined: []string{"Readers"}}, "request-joined request-none"},
 	{"invitation-code", InvitationCode{
 		Form:   sent,
 		Faults: []Fault{{Code: WrongInvitation, Field: "code"}},

@@ -43,6 +43,8 @@ type Navigation struct {
 	Groups  string // of the page for managers; "" = the person manages no group
 	Waiting int    // access requests for these groups
 
+	Request string // of the page for access requests; "" = no group takes requests from the person
+
 	People string // of the page for an organization's administrators; "" = the person is none
 
 	WiFi string // of that page; "" = no RADIUS application admits the person

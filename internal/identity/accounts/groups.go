@@ -103,6 +103,7 @@ func (s *Service) ChangeMembers(ctx context.Context, c MemberChange) (total fsm.
 		total.Added += step.Added
 		total.Removed += step.Removed
 		total.Updated += step.Updated
+		total.Until = max(total.Until, step.Until)
 		index = res.Index
 
 		added := min(step.Done, len(add))

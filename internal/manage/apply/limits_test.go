@@ -48,6 +48,8 @@ func TestOnlyAWrittenValueLiftsALimit(t *testing.T) {
 		{"roles: [{name: NAME, FIELD}]", "second_factor", "true", "false"},
 		{"roles: [{name: NAME, FIELD}]", "protected", "true", "false"},
 		{"groups: [{name: NAME, FIELD}]", "protected", "true", "false"},
+		{"groups: [{name: NAME, FIELD}]", "require_second_person", "true", "false"},
+		{"groups: [{name: NAME, FIELD}]", "max_membership", "3600", "0"},
 		{"webhooks: [{url: 'https://crm.invalid/NAME', enabled: false, FIELD}]", "events", "[site.joined]", "[]"},
 		{"site_profiles: [{name: NAME, roles: [staff], FIELD}]", "no_passwords", "true", "false"},
 	} {

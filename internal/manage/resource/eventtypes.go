@@ -105,7 +105,7 @@ const eventTypes = `
 	ssh_key.added ssh_key.removed
 	stream.deleted stream.replayed stream.saved
 	token.revoked
-	user.access_ended user.access_restored user.activity_changed user.blocked user.confirmed user.created
+	user.access_ended user.access_restored user.activity_changed user.blocked user.change_explained user.confirmed user.created
 	user.deleted user.disabled user.email_changed user.enabled user.expired user.expiry_changed user.groups_changed
 	user.left_directory user.link_renewed user.locked user.locked_by_administrator user.locked_down
 	user.membership_end_changed user.membership_expired user.offboarded user.organization_changed user.owner_changed

@@ -250,7 +250,7 @@ var admissionLists = []string{"allowed_groups", "allowed_roles", "allowed_ips", 
 var otherLimits = strings.Fields(`
 	audiences grant_types token_roles events passwords user_filter second_factor protected first_party limit_roles
 	no_passwords require_pushed_authorization_requests dpop_bound_access_tokens
-	tls_client_certificate_bound_access_tokens require_second_person max_membership`)
+	tls_client_certificate_bound_access_tokens require_second_person`)
 
 // object reads a struct. A null field counts as absent, unless it is removable or a limit.
 func (d *decoder) object(n *yaml.Node, t reflect.Type, path string, depth int) any {

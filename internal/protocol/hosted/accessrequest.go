@@ -4,15 +4,17 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
+	"github.com/keystone-auth/keystone/internal/state/audit"
 	"github.com/keystone-auth/keystone/store"
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
-// PathRequest is the page on which people ask for access to an application.
+// PathRequest is the page on which people ask for a group: any group, or one that opens the application in fieldApplication.
 const PathRequest = "/account/request"
 
 const (
@@ -21,7 +23,7 @@ const (
 )
 
 // maxOfferedGroups bounds the groups among which somebody chooses.
-const maxOfferedGroups = 100
+const maxOfferedGroups = 1000
 
 // requestAddress returns the page on which a refused user can request access to the application, or "" if the user can
 // request none of its groups.
@@ -36,7 +38,7 @@ func (s *Site) requestAddress(user iam.ID, clientID string) (address string, err
 	return address, err
 }
 
-// AskForAccess lets somebody ask for a group that opens an application, and shows what has become of their request.
+// AskForAccess lets somebody ask for a group, and shows what has become of their request.
 func (s *Site) AskForAccess(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
 	clientID := q.value(fieldApplication)
 	page := pages.AskForAccess{Form: q.form(PathRequest), Reason: q.Form.Get("reason")}
@@ -77,15 +79,23 @@ func (s *Site) changeOwnRequest(ctx context.Context, q *Request, b *iam.Browser,
 
 func (s *Site) describeOwnRequests(r *store.Reader, user iam.ID, clientID string, page *pages.AskForAccess) error {
 	u, _ := r.User(user)
-	c, _ := r.ClientByClientID(clientID)
-	if !c.Active {
+	var groups []iam.Group
+	switch c, _ := r.ClientByClientID(clientID); {
+	case clientID == "":
+		groups = access.GroupsTakingRequests(s.moment(r), u, maxOfferedGroups)
+	case !c.Active:
 		return iam.NoSuch("application")
+	default:
+		groups = access.GroupsToRequest(s.moment(r), u, &c)
+		page.Admitted = access.AdmitToClient(r, u, &c, access.Strength{}) != access.NotAssigned
 	}
 
-	page.Admitted = access.AdmitToClient(r, u, &c, access.Strength{}) != access.NotAssigned
+	held := access.CurrentHeldIDs(r, u)
 	own := slices.DeleteFunc(r.AccessRequestsOf(user), func(a iam.AccessRequest) bool { return !access.RequestIsCurrent(s.moment(r), a) })
-	for _, g := range access.GroupsToRequest(s.moment(r), u, &c) {
-		if i := slices.IndexFunc(own, func(a iam.AccessRequest) bool { return a.Group == g.ID }); i >= 0 {
+	for _, g := range groups {
+		if slices.Contains(held, g.ID) {
+			page.Joined = append(page.Joined, g.Name)
+		} else if i := slices.IndexFunc(own, func(a iam.AccessRequest) bool { return a.Group == g.ID }); i >= 0 {
 			page.Requests = append(page.Requests, pages.OwnRequest{
 				ID:       own[i].ID.String(),
 				Group:    g.Name,
@@ -97,4 +107,20 @@ func (s *Site) describeOwnRequests(r *store.Reader, user iam.ID, clientID string
 		}
 	}
 	return nil
+}
+
+// approvalNoticeTime bounds how long the account pages mention an approval.
+const approvalNoticeTime = 7 * 24 * time.Hour
+
+// wasApprovedLately tells whether a request was approved since the user's previous sign-in, so that an application may
+// still have a session without the new group. Only the audit log remembers an approved request.
+func (s *Site) wasApprovedLately(b *iam.Browser) (bool, error) {
+	found, err := audit.Find(s.State.Store, audit.Query{
+		Target:    b.UserID.String(),
+		Types:     []string{"access_request.approved"},
+		From:      max(b.PreviousSignIn, s.Now().Add(-approvalNoticeTime)),
+		Most:      1,
+		Uncounted: true,
+	})
+	return len(found.Entries) > 0, err
 }

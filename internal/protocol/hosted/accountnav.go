@@ -12,8 +12,10 @@ import (
 func navigationFor(p pages.Page) *pages.Navigation {
 	n := pages.Navigation{Applications: PathApplications, Account: PathAccount, Profile: PathProfile, SignOut: PathSignOut}
 	switch p.(type) {
-	case pages.Applications, pages.WiFi, pages.AskForAccess:
+	case pages.Applications, pages.WiFi:
 		n.Current = PathApplications
+	case pages.AskForAccess:
+		n.Current = PathRequest
 	case pages.Account, pages.Activity, pages.ChangePassword, pages.APIKeys, pages.DevicePasswords, pages.SSH, pages.Sites, pages.SharedComputer:
 		n.Current = PathAccount
 	case pages.ManagedGroups, pages.ManagedGroup, pages.ConfirmGroupDeletion:

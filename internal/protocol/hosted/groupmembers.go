@@ -186,7 +186,7 @@ func (s *Site) describeManagedGroup(r *store.Reader, q *Request, b *iam.Browser,
 		return iam.Errorf(iam.NotFound, "This group does not exist, or you don't manage it.")
 	}
 
-	page.Name = g.Name
+	page.Name, page.Limit = g.Name, s.termLimit(r, id)
 	page.MayAdd = access.MayActFor(actor, access.AddMembers, access.OfGroup(g)) == nil
 	page.MayInvite = access.MayInvite(actor, iam.Invitation{Groups: []iam.ID{id}}) == nil
 	if !g.Organization.IsZero() { // the invited people become colleagues, not visitors

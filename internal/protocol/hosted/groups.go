@@ -132,13 +132,29 @@ func endOfTerm(term pages.Term, now iam.Time) (iam.Time, error) {
 	case pages.NoEnd:
 		return 0, nil
 	}
-	return iam.MembershipEnd(field, now.Std().Add(pages.TermLengths[term.For]), now) // an unknown length is not in the future
+
+	length, isListed := pages.TermLengths[term.For]
+	if !isListed {
+		length, _ = time.ParseDuration(term.For) // a text that is no length gives 0, which is not in the future
+	}
+	return iam.MembershipEnd(field, now.Std().Add(length), now)
+}
+
+func (s *Site) termLimit(r *store.Reader, group iam.ID) pages.TermLimit {
+	limit := access.LimitOfMemberships(r, group)
+	if limit.Seconds == 0 {
+		return pages.TermLimit{}
+	}
+	return pages.TermLimit{Length: time.Duration(limit.Seconds) * time.Second, End: limit.Shorten(0, s.Now()).Std()}
 }
 
 // managerFaults says on the page why a manager's form was refused. It returns nil for other errors.
 func (s *Site) managerFaults(err error) []pages.Fault {
 	if faults := stampFaults(err); faults != nil {
 		return faults
+	}
+	if iam.RuleOf(err) == iam.RuleMaxMembership {
+		return []pages.Fault{{Code: pages.OutlastsLimit}}
 	}
 
 	byField := map[string]pages.Fault{
@@ -204,12 +220,15 @@ func (s *Site) describeManagedGroups(r *store.Reader, b *iam.Browser, page *page
 			Person:     personOf(u),
 			Asked:      a.CreatedAt.Std(),
 			MayApprove: access.MayActFor(actor, access.AddMembers, access.OfMember(g, u).Until(r.Now())) == nil,
+			Limit:      s.termLimit(r, g.ID),
+
+			NeedsSecondPerson: u.ID == b.UserID && access.NeedsSecondPerson(r, g.ID),
 		})
 	}
 }
 
 // offerGroups adds the page of managers to the menu of somebody who manages a group, with the number of requests that wait for them.
-// An organization's administrators also get the page of its people.
+// An organization's administrators also get the page of its people, and people who may ask for a group the page for that.
 func (s *Site) offerGroups(user iam.ID, n *pages.Navigation) error {
 	if n == nil {
 		return nil
@@ -222,6 +241,9 @@ func (s *Site) offerGroups(user iam.ID, n *pages.Navigation) error {
 		}
 		if actor.Agent().Kind == iam.AgentAdministrator {
 			n.Groups, n.People = PathGroups, PathPeople
+		}
+		if u, _ := r.User(user); len(access.GroupsTakingRequests(s.moment(r), u, 1)) > 0 {
+			n.Request = PathRequest
 		}
 		return nil
 	})

@@ -67,6 +67,9 @@ func (s *Site) notices(b *iam.Browser) (n pages.AccountNotices, err error) {
 	if confirmedByProvider := b.ACR == iam.ACRSecondFactor; !has && !confirmedByProvider {
 		n.FactorFrom, n.SetUp = s.gracePeriodEnd(), PathAccount+"#factors"
 	}
+	if n.Approved, err = s.wasApprovedLately(b); err != nil {
+		return n, err
+	}
 	if b.PreviousSignIn == 0 {
 		return n, nil
 	}

@@ -46,6 +46,17 @@ func TestManagersAtASite(t *testing.T) {
 		t.Error("the manager has not removed the local addition")
 	}
 
+	// The site enforces the center's rules for grants.
+	must(f.admin().PatchGroup(ctx, "bridge", api.GroupSpec{RequireSecondPerson: api.To(true), MaxMembership: api.To[int64](3600)}))(t)
+	f.carry(s)
+	refused(t, second(mira.ChangeMembers(ctx, "bridge", adding("mira"))), "requires a second person")
+	if must(mira.ChangeMembers(ctx, "bridge", adding("noor")))(t).Until == nil {
+		t.Error("a membership at the site has no end")
+	}
+	must(f.admin().PatchGroup(ctx, "bridge", api.GroupSpec{RequireSecondPerson: api.To(false), MaxMembership: api.To[int64](0)}))(t)
+	f.carry(s)
+	must(mira.CreateGroupInvitation(ctx, api.GroupInvitationRequest{Groups: []string{"bridge"}}))(t)
+
 	// Once the group administers a site, it has no managers there or at the center.
 	f.change(s, api.SiteSpec{AdminGroups: list("bridge")})
 	f.carry(s)

@@ -35,7 +35,7 @@ func requestCreateCommand() *cobra.Command {
 
 	var wish api.NewAccessRequest
 	cmd.Flags().StringVar(&wish.Group, "group", "", "the group to join; needed if several groups give access to the application")
-	cmd.Flags().StringVar(&wish.Reason, "reason", "", "why you need access; the group's managers see this text")
+	cmd.Flags().StringVar(&wish.Reason, "reason", "", "why you need access; the group's managers see this text, and the audit log keeps it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			wish.Application = args[0]

@@ -203,9 +203,10 @@ func shownEndOfMember(m api.GroupMember) string {
 func groupAddCommand() *cobra.Command {
 	cmd := membersCommand("add", "Add people to a group", func(people []string) api.MembersRequest { return api.MembersRequest{Add: people} })
 	cmd.Long += "\n\nWith --for or --until the membership ends automatically. If a person is already a member, " +
-		"--for can only extend the membership, and --until replaces its end. Without these flags, it stays unchanged."
+		"--for can only extend the membership, and --until replaces its end. Without these flags, it stays unchanged, " +
+		"and a new membership lasts as long as the group allows."
 	cmd.Long += "\n\nIf one of the group's roles requires a second factor, new members who have none must set one up at their next sign-in."
-	cmd.Example += "\n  keystone group add On-call ada --for 4h\n  keystone group add Interns grace --until 2030-06-30"
+	cmd.Example += "\n  keystone group add On-call ada --for 4h --reason \"Incident 4711\"\n  keystone group add Interns grace --until 2030-06-30"
 	membershipEndFlags(cmd, "the membership")
 	return cmd
 }
@@ -219,6 +220,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 		Args:    cobra.MinimumNArgs(2),
 	}))
 
+	reason := cmd.Flags().String("reason", "", reasonUsage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		until, endIsGiven, err := readMembershipEnd(cmd)
 		if err != nil {
@@ -233,7 +235,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 			sent := 0
 			for people := range slices.Chunk(args[1:], api.MaxMemberChanges) {
 				change := request(people)
-				change.Until = until
+				change.Until, change.Reason = until, *reason
 				change.KeepLonger = cmd.Flags().Changed("for")
 				change.Permanent = endIsGiven && until == nil
 				done, err := c.ChangeMembers(ctx, args[0], change)
@@ -247,9 +249,14 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				total.Removed += done.Removed
 				total.Updated += done.Updated
 				total.ExpireSooner += done.ExpireSooner
+				total.Until = cmp.Or(done.Until, total.Until)
 				if sent += len(people); sent < len(args[1:]) {
 					fmt.Fprintf(cmd.ErrOrStderr(), "Went through %d of %d people.\n", sent, len(args[1:]))
 				}
+			}
+
+			if total.Added == len(args[1:]) {
+				until = cmp.Or(until, total.Until)
 			}
 
 			noteOtherEnds(cmd, args[0], args[1:], total)
@@ -284,6 +291,9 @@ func noteOtherEnds(cmd *cobra.Command, group string, people []string, done api.M
 	if kept := len(people) - done.Added - done.Updated; kept > 0 && cmd.Flags().Changed("for") {
 		fmt.Fprintf(cmd.ErrOrStderr(), "note: for %s, the membership already lasts longer or has no end. "+
 			"To shorten it, use --until.\n", who(kept))
+	}
+	if done.Until != nil && done.Added < len(people) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: the new memberships end %s, because the group limits their length.\n", cli.UTC(*done.Until))
 	}
 	if done.ExpireSooner > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "note: for %s, the account expires before the membership ends. "+

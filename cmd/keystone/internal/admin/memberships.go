@@ -21,6 +21,8 @@ func membershipEndFlags(cmd *cobra.Command, what string) {
 	cmd.MarkFlagsMutuallyExclusive("for", "until")
 }
 
+const reasonUsage = "why you make this change; the audit log keeps this text"
+
 // readMembershipEnd reads --for and --until. It returns nil for no end, and whether one of the flags was given.
 func readMembershipEnd(cmd *cobra.Command) (end *time.Time, given bool, err error) {
 	f := cmd.Flags()

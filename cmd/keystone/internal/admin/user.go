@@ -207,6 +207,7 @@ func userCreateCommand() *cobra.Command {
 	profileFlags(cmd, &r.ProfileChange)
 	flags.StringSlice(&r.Roles, "role", "role to give the user; can be repeated (default: the role for new registrations)")
 	flags.StringArray(&r.Groups, "group", "group to join; can be repeated")
+	flags.String(&r.Reason, "reason", reasonUsage)
 	flags.String(&r.Organization, "organization", "organization that the account belongs to")
 	flags.Bool(&r.IsVerified, "verified", "mark the email address as confirmed")
 	f.StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
@@ -282,7 +283,7 @@ func userUpdateCommand() *cobra.Command {
 		if r.ExpiresAt, err = readExpiry(cmd); err != nil {
 			return err
 		}
-		if r == (api.UpdateUserRequest{}) && !editsAttributes(cmd.Flags()) {
+		if r == (api.UpdateUserRequest{Reason: r.Reason}) && !editsAttributes(cmd.Flags()) {
 			return errors.New("no change was given: see keystone user update --help")
 		}
 
@@ -321,6 +322,7 @@ func userUpdateCommand() *cobra.Command {
 	flags.StringArray(&r.Groups, "group", "group that the user is a member of; can be repeated; replaces all of the user's current groups. For a single group, use \"keystone group add\" or \"keystone group remove\"")
 	flags.String(&r.Organization, "organization", "organization to move the account to. "+
 		"That ends its sessions. Leaving an organization also ends its groups, the password and the second factors")
+	flags.String(&r.Reason, "reason", reasonUsage)
 	flags.Bool(&r.IsSuperuser, "superuser", "whether the person is a superuser, who has every scope")
 	flags.Bool(&r.IsOutsider, "outsider", "whether the person can use only the applications that name one of their groups or roles. "+
 		"--outsider=false lifts the mark, and --outsider ends their sessions")
@@ -476,6 +478,7 @@ func userRolesCommand() *cobra.Command {
 	cmd.Flags().StringSlice("remove", nil, "roles to remove")
 	cmd.Flags().StringSlice("set", nil, "roles that replace all of the user's current roles")
 	cli.SetsField(cmd.Flags(), "roles", "set")
+	cmd.Flags().String("reason", "", reasonUsage)
 	membershipEndFlags(cmd, "the added roles")
 	cmd.MarkFlagsMutuallyExclusive("set", "add")
 	cmd.MarkFlagsMutuallyExclusive("set", "remove")

@@ -26,6 +26,7 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 	set, _ := f.GetStringSlice("set")
 	add, _ := f.GetStringSlice("add")
 	remove, _ := f.GetStringSlice("remove")
+	reason, _ := f.GetString("reason")
 	until, limited, err := readMembershipEnd(cmd)
 	switch {
 	case err != nil:
@@ -33,7 +34,7 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 	case limited && len(add) == 0:
 		return api.User{}, errors.New("--for and --until need --add, because you can set an end time only for roles that you add")
 	case f.Changed("set"):
-		return replaceRoles(ctx, cmd, c, ref, set)
+		return replaceRoles(ctx, cmd, c, ref, set, reason)
 	}
 
 	u, tag, err := c.UserVersion(ctx, ref)
@@ -51,7 +52,7 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 	slices.Sort(kept)
 	c = c.WithIfMatch(tag) // so that a role which somebody else has just added is not removed
 	if !limited && !slices.ContainsFunc(add, func(role string) bool { return roleHasEnded(u, role) }) {
-		return c.SetRoles(ctx, u.ID, slices.Compact(kept))
+		return setRoles(ctx, c, u.ID, slices.Compact(kept), reason)
 	}
 
 	ends := map[string]*time.Time{}
@@ -60,14 +61,22 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 			ends[role] = until
 		}
 	}
-	return c.UpdateUser(ctx, u.ID, api.UpdateUserRequest{Roles: new(slices.Compact(kept)), RoleEnds: &ends})
+	return c.UpdateUser(ctx, u.ID, api.UpdateUserRequest{Roles: new(slices.Compact(kept)), RoleEnds: &ends, Reason: reason})
+}
+
+// setRoles needs the general request for a reason, because the request for roles has no such field.
+func setRoles(ctx context.Context, c *client.Client, ref string, roles []string, reason string) (api.User, error) {
+	if reason == "" {
+		return c.SetRoles(ctx, ref, roles)
+	}
+	return c.UpdateUser(ctx, ref, api.UpdateUserRequest{Roles: &roles, Reason: reason})
 }
 
 func replaceRoles(
-	ctx context.Context, cmd *cobra.Command, c *client.Client, ref string, roles []string,
+	ctx context.Context, cmd *cobra.Command, c *client.Client, ref string, roles []string, reason string,
 ) (api.User, error) {
 	before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.User, ref)
-	u, err := c.SetRoles(ctx, ref, append([]string{}, roles...))
+	u, err := setRoles(ctx, c, ref, append([]string{}, roles...), reason)
 	if err == nil && before != nil {
 		printDroppedEntries(cmd, api.RolesRequest{Roles: before.Roles}, api.RolesRequest{Roles: u.Roles})
 	}

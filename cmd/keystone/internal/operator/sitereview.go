@@ -107,6 +107,7 @@ func previewOfRequest(method, path string, body []byte) (r api.AccessPreviewRequ
 	}
 	if r.Name, err = url.PathUnescape(parts[2]); err == nil && !r.Delete {
 		err = json.Unmarshal(body, &r.Change)
+		delete(r.Change, "reason") // it changes no access
 	}
 	return r, true, err
 }

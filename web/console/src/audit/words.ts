@@ -261,6 +261,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"user.groups_changed": "changed the groups of {}",
 	"user.locked": "was locked after too many wrong passwords",
 	"user.locked_down": "locked down {}",
+	"user.change_explained": "gave a reason for a change of {}",
 	"user.membership_end_changed": "changed the end date of a group membership or role of {}",
 	"user.membership_expired": "removed an expired group membership or role from {}",
 	"user.owner_changed": "changed which system owns the account of {}",
@@ -344,6 +345,8 @@ const membershipName = (name: string) => (name.startsWith("group/") ? `group ${n
 
 const until = (end: string) => (Number.isNaN(Date.parse(end)) ? "with no end date" : `until ${exactly(end)}`);
 
+const quotedReason = (escaped: string) => `“${escaped.replaceAll(/\\(.)/g, "$1")}”`;
+
 // termsOf reads the reasons of the events about temporary access. It is undefined for all other events.
 function termsOf({ type, reason }: AuditEvent): string | undefined {
 	if (type === "user.membership_end_changed") {
@@ -356,8 +359,11 @@ function termsOf({ type, reason }: AuditEvent): string | undefined {
 		return Number.isNaN(Date.parse(reason)) ? reason : exactly(reason);
 	}
 	if (type.startsWith("access_request.")) {
-		const [, group, application, end] = /^(group\/.*?)(?: application=(\S+))?(?: until=(\S+))?$/.exec(reason) ?? [];
-		return [group && membershipName(group), application && `for ${application}`, end && until(end)].filter(Boolean).join(" ");
+		const [, group, application, end, why] = /^(group\/.*?)(?: application=(\S+))?(?: until=(\S+))?(?: reason="(.*)")?$/.exec(reason) ?? [];
+		return [group && membershipName(group), application && `for ${application}`, end && until(end), why && quotedReason(why)].filter(Boolean).join(" ");
+	}
+	if (type === "user.change_explained") {
+		return reason.replace(/^reason="((?:[^"\\]|\\.)*)"/, (_, why: string) => quotedReason(why));
 	}
 	return undefined;
 }

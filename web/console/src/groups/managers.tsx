@@ -45,9 +45,9 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							chosen={group.managed_by}
 							hint="Choose the groups whose members manage this group. Managers add, remove and invite members on their own account page. Managers can't change a group that grants administrative, support or audit permissions."
 						/>
-						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="People can ask to join the group on their account page, or when an application refuses them. They see the group's name and description." />
-						<Check label="Require a second person" name="require_second_person" defaultChecked={group.require_second_person} hint="Nobody can approve, add, extend or invite themselves, except the operator." />
-						<Field label="Longest membership (days)" name="max_membership" type="number" min={0} max={3650} step="any" defaultValue={group.max_membership / secondsPerDay || undefined} hint="New memberships end after this time at the latest. Existing memberships stay as they are. Leave this empty for no limit." />
+						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="People can ask to join the group on their account page, or when an application refuses them. Everybody who is signed in sees the group's name." />
+						<Check label="Require a second person" name="require_second_person" defaultChecked={group.require_second_person} hint="Nobody can approve, add or extend their own membership, or create an invitation. Only the operator is exempt. This also applies to the groups inside this one." />
+						<Field label="Longest membership (days)" name="max_membership" type="number" min={0} max={3650} step="any" defaultValue={group.max_membership / secondsPerDay || undefined} hint="New memberships end after this time at the latest, also in the groups inside this one. Existing memberships stay as they are. Leave this empty for no limit." />
 					</>
 				)}
 			</EditCard>
@@ -71,14 +71,15 @@ function useOutcome(): [ReactNode, Say] {
 	return [outcome, say];
 }
 
-function answers(request: Schemas["AccessRequest"], say: Say): (Action | false | undefined)[] {
+function answers(request: Schemas["AccessRequest"], group: Group, say: Say): (Action | false | undefined)[] {
+	const seconds = Math.min(30 * secondsPerDay, group.max_membership || Infinity);
 	const params = { path: { id: request.id } };
 	return [
 		request.may_approve && {
 			label: "Approve",
 			icon: Tick,
 			question: `Add ${request.username} to the group “${request.group}”? The person gets the group's roles and applications.`,
-			fields: <Field label="Until" name="until" type="datetime-local" defaultValue={localTime(new Date(Date.now() + 30 * 86_400_000).toISOString())} hint="Leave this empty for no end date." />,
+			fields: <Field label="Until" name="until" type="datetime-local" defaultValue={localTime(new Date(Date.now() + seconds * 1000).toISOString())} hint={group.max_membership ? "This group requires an end date." : "Leave this empty for no end date."} />,
 			run: async (entered) => {
 				await must(call.POST("/api/v1/admin/access-requests/{id}/approve", { params, body: { until: entered.time("until") } }));
 				return say(<Receipt>{request.username} is now a member.</Receipt>);
@@ -111,7 +112,7 @@ function Requests({ group }: { group: Group }) {
 									<Link href={`/users?open=${request.user_id}`}>{request.username}</Link> asked {request.application && `for ${request.application} `}on {exactly(request.created_at)}.
 								</p>
 								{request.reason && <p className="quiet">{request.reason}</p>}
-								<Actions actions={answers(request, say)} />
+								<Actions actions={answers(request, group, say)} />
 							</div>
 						))}
 						{requests.length === 0 && <p className="quiet">No requests are waiting.</p>}

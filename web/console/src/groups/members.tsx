@@ -14,32 +14,34 @@ import { SelectionCount } from "../ui/list";
 import { Card } from "../ui/page";
 import { Picker } from "../ui/picker";
 import { Loaded, Note, Receipt } from "../ui/state";
-import { count, counted } from "../ui/time";
+import { count, counted, exactly } from "../ui/time";
 import { termsOf } from "../users/memberships";
+import { ReasonField, reasonOf } from "../users/reason";
 import { State } from "../users/state";
 import { type User, nameOf } from "../users/user";
 import { type Group, isWholeOrganization } from "./group";
 
 const movedEnds = (members?: number) => (members ? ` The end date changed for ${counted(members, "member")}.` : "");
+const limitedEnds = (end?: string) => (end ? ` The group limits memberships, so the new ones end on ${exactly(end)}.` : "");
 const expiringSooner = (people?: number) => (people ? ` For ${counted(people, "person", "people")}, the account expires before that date.` : "");
 
 // changeMembers takes a group's name or ID, and people's usernames or IDs.
-export async function changeMembers(id: string, { add, remove, until }: { add?: string[]; remove?: string[]; until?: string }) {
-	const { added, removed, updated, expire_sooner, effective } = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { add, remove, until } }));
-	return <Receipt effective={effective}>{add ? `${counted(added, "person", "people")} added.${movedEnds(updated)}${expiringSooner(expire_sooner)}` : `${counted(removed, "person", "people")} removed.`}</Receipt>;
+export async function changeMembers(id: string, { add, remove, until, reason }: { add?: string[]; remove?: string[]; until?: string; reason?: string }) {
+	const { added, removed, updated, expire_sooner, until: limitedEnd, effective } = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { add, remove, until, reason } }));
+	return <Receipt effective={effective}>{add ? `${counted(added, "person", "people")} added.${limitedEnds(limitedEnd)}${movedEnds(updated)}${expiringSooner(expire_sooner)}` : `${counted(removed, "person", "people")} removed.`}</Receipt>;
 }
 
 const mostMemberChanges = 1000; // that the server accepts in one request
 
 // changeManyMembers is for any number of people.
-export function changeManyMembers(id: string, users: User[], how: "add" | "remove") {
+export function changeManyMembers(id: string, users: User[], how: "add" | "remove", reason?: string) {
 	let total = 0;
 	return inBatches(users, {
 		size: mostMemberChanges,
 		name: nameOf,
 		done: how === "add" ? `Added to ${id}` : `Removed from ${id}`,
 		async change(batch) {
-			const answer = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { [how]: batch.map((user) => user.id) } }));
+			const answer = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { [how]: batch.map((user) => user.id), reason } }));
 			total += answer.added + answer.removed;
 			return answer;
 		},
@@ -69,11 +71,12 @@ export function Members({ group }: { group: Group }) {
 		fields: (
 			<>
 				<Picker legend="People" name="add" source={group.organization ? organizationPeopleSource(group.organization) : localUserSource} />
-				<Field label="Until" name="until" type="datetime-local" hint="If you leave this empty, new members get no end date, and existing members keep theirs. A date applies to both." />
+				<Field label="Until" name="until" type="datetime-local" hint="If you leave this empty, new members stay as long as the group allows, and existing members keep their end date. A date applies to both." />
+				<ReasonField />
 			</>
 		),
 		loss: (entered) => (entered.all("add").length > 0 ? { kind: "members", name: group.id, change: { add: entered.all("add") } } : undefined), // its roles may keep them from sites
-		run: (entered) => changeMembers(group.id, { add: entered.all("add"), until: entered.time("until") }),
+		run: (entered) => changeMembers(group.id, { add: entered.all("add"), until: entered.time("until"), reason: reasonOf(entered) }),
 	};
 	const remove: Action = {
 		label: "Remove from the group",

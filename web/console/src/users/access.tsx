@@ -14,13 +14,14 @@ import { Time } from "../ui/time";
 import { Applications, ClientLink } from "./applications";
 import { Memberships } from "./memberships";
 import { UserOrganization } from "./organization";
+import { ReasonField, reasonOf } from "./reason";
 import { type User, nameOf } from "./user";
 
 export function UserAccess({ user }: { user: Editable<User> }) {
 	const may = useMay();
 	const { row } = user;
 	const superuser = allows(row, "change_superuser");
-	const read = (entered: Entered) => ({ groups: entered.all("groups"), roles: entered.all("roles"), is_outsider: entered.checked("is_outsider"), ...(superuser && { is_superuser: entered.checked("is_superuser") }) });
+	const read = (entered: Entered) => ({ groups: entered.all("groups"), roles: entered.all("roles"), reason: reasonOf(entered), is_outsider: entered.checked("is_outsider"), ...(superuser && { is_superuser: entered.checked("is_superuser") }) });
 	return (
 		<div className="split">
 			<EditCard title="Groups and roles" of={{ ...user, allowed: allows(row, "administer_user") && !row.fed }} read={read}>
@@ -28,6 +29,7 @@ export function UserAccess({ user }: { user: Editable<User> }) {
 					<>
 						<Picker legend="Groups" name="groups" source={groupSource} chosen={user.groups} />
 						<Picker legend="Roles" name="roles" source={roleSource} chosen={user.roles} />
+						<ReasonField entered={(user as { reason?: string }).reason} />
 						<Check label="Outsider" name="is_outsider" defaultChecked={user.is_outsider ?? false} hint="Can use only the applications that name one of their groups or roles. Setting this signs the person out." />
 						{superuser && <Check label="Superuser" name="is_superuser" defaultChecked={user.is_superuser} hint="Has every scope, regardless of roles." />}
 					</>

@@ -1,4 +1,5 @@
 import { LogOut, ShieldMinus, ShieldPlus, Trash2, UserCheck, UserMinus, UserPlus, UserX } from "lucide-react";
+import type { ReactNode } from "react";
 import { call, must } from "../api/client";
 import { allowing } from "../api/may";
 import { groupSource, roleSource } from "../api/sources";
@@ -11,6 +12,7 @@ import { Picker } from "../ui/picker";
 import { verifyAction } from "./addresses";
 import { inviteAction } from "./links";
 import { readUser, isNewcomer, type User, isLockedDown, nameOf } from "./user";
+import { ReasonField, reasonOf } from "./reason";
 
 export const pathOf = ({ id }: User) => ({ params: { path: { id } } });
 export const setActive = (user: User, active: boolean) => must(call.PATCH("/api/v1/admin/users/{id}", { ...pathOf(user), body: { is_active: active } }));
@@ -18,13 +20,13 @@ export const endSessions = (user: User) => must(call.DELETE("/api/v1/admin/users
 export const deleteUser = (user: User) => must(call.DELETE("/api/v1/admin/users/{id}", pathOf(user)));
 
 // changeRoles starts from the user as they are now: the list may be older, and the change would undo somebody else's.
-async function changeRoles({ id }: User, change: (roles: string[]) => string[]) {
+async function changeRoles({ id }: User, change: (roles: string[]) => string[], reason?: string) {
 	const { row, version } = await readUser(id);
 	const roles = change(row.roles);
 	if (roles.length === row.roles.length) {
 		return undefined;
 	}
-	return must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id }, header: { "If-Match": version } }, body: { roles } }));
+	return must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id }, header: { "If-Match": version } }, body: { roles, reason } }));
 }
 
 const each = (users: User[]) => ({ kind: "user", names: users.map(({ id }) => id) });
@@ -59,6 +61,13 @@ function bulkStates(selected: User[]): (Action | false)[] {
 	];
 }
 
+const withReason = (picker: ReactNode) => (
+	<>
+		{picker}
+		<ReasonField />
+	</>
+);
+
 function bulkChanges(users: User[]): (Action | false)[] {
 	const names = listed(users.map(nameOf));
 	const role = <Picker legend="Role" name="role" source={roleSource} single />;
@@ -67,15 +76,15 @@ function bulkChanges(users: User[]): (Action | false)[] {
 	const members = (field: string) => (entered: Entered) => (entered.text("group") ? { kind: "members", name: entered.text("group"), change: { [field]: ids } } : undefined);
 	const roles = (field: string) => (entered: Entered) => (entered.text("role") ? { ...each(users), change: { [field]: [entered.text("role")] } } : undefined);
 	return [
-		{ label: "Add to a group", icon: UserPlus, question: `Put ${names} into a group. Those who are members already keep their end date.`, fields: group, loss: members("add"), run: (entered) => changeManyMembers(entered.text("group"), users, "add") },
+		{ label: "Add to a group", icon: UserPlus, question: `Put ${names} into a group. Those who are members already keep their end date.`, fields: withReason(group), loss: members("add"), run: (entered) => changeManyMembers(entered.text("group"), users, "add", reasonOf(entered)) },
 		{ label: "Remove from a group", icon: UserMinus, question: `Take ${names} out of a group.`, fields: group, loss: members("remove"), run: (entered) => changeManyMembers(entered.text("group"), users, "remove") },
 		{
 			label: "Add a role",
 			icon: ShieldPlus,
 			question: `Give a role to ${names}.`,
 			loss: roles("add_roles"),
-			fields: role,
-			run: (entered) => eachRow(users, nameOf, "Role added", (user) => changeRoles(user, (held) => [...new Set([...held, entered.text("role")])])),
+			fields: withReason(role),
+			run: (entered) => eachRow(users, nameOf, "Role added", (user) => changeRoles(user, (held) => [...new Set([...held, entered.text("role")])], reasonOf(entered))),
 		},
 		{
 			label: "Remove a role",

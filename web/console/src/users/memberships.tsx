@@ -7,6 +7,7 @@ import { type Entered, Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
 import { Receipt } from "../ui/state";
 import { exactly, localTime } from "../ui/time";
+import { ReasonField, reasonOf } from "./reason";
 import type { User } from "./user";
 
 type Membership = Schemas["Membership"];
@@ -40,6 +41,7 @@ function EndFields({ memberships }: { memberships: Membership[] }) {
 		<>
 			<Select label="Membership" name="membership" options={labels.map((label) => [label, label])} value={chosen} onChange={({ target }) => choose(target.value)} />
 			<Field key={chosen} label="End date" name="until" type="datetime-local" defaultValue={localTime(until)} hint="Leave this empty for a permanent membership." />
+			<ReasonField />
 		</>
 	);
 }
@@ -60,8 +62,8 @@ export function Memberships({ user }: { user: User }) {
 		const { group, role } = editable.find((one) => labelOf(one) === entered.text("membership")) ?? {};
 		const until = entered.time("until");
 		const { effective } = group
-			? await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id: group } }, body: { add: [user.id], remove: [], until, permanent: !until } }))
-			: await must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id: user.id } }, body: { role_ends: { [role ?? ""]: (until ?? null) as string } } })); // null: never
+			? await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id: group } }, body: { add: [user.id], remove: [], until, permanent: !until, reason: reasonOf(entered) } }))
+			: await must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id: user.id } }, body: { role_ends: { [role ?? ""]: (until ?? null) as string }, reason: reasonOf(entered) } })); // null: never
 		return <Receipt effective={effective}>{until ? `The membership ends on ${exactly(until)}.` : "The membership has no end date."}</Receipt>;
 	};
 	return (

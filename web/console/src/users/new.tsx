@@ -14,6 +14,7 @@ import { useGeneratedPassword } from "./generatedpassword";
 import { IssuedLink, issueLink } from "./links";
 import { Standing } from "./standing";
 import { type User, nameOf } from "./user";
+import { ReasonField, reasonOf } from "./reason";
 
 interface Made {
 	user: User;
@@ -30,6 +31,7 @@ async function create(entered: Entered): Promise<Made> {
 		last_name: entered.text("last_name"),
 		organization: entered.text("organization") || undefined,
 		expires_at: entered.time("expires_at"),
+		reason: reasonOf(entered),
 		...(password ? { password, must_change_password: entered.checked("must_change_password") } : { without_password: true }),
 		...(entered.has("roles") && { roles: entered.all("roles") }),
 		...(entered.has("groups") && { groups: entered.all("groups") }),
@@ -134,6 +136,7 @@ function NewUserFields() {
 			)}
 			{hasOrganizations && managesOrganizations && <Lookup label="Organization" name="organization" source={organizationSource} defaultValue={listedOrganization} hint="Optional. An organization's people can use only the applications that admit one of their roles or groups." />}
 			{administers && <Picker legend="Groups" name="groups" source={groupSource} />}
+			{administers && <ReasonField />}
 			{administers && <Picker legend="Roles" name="roles" source={roleSource} chosen={["user"]} />}
 			<Expiry />
 		</>
