@@ -16,14 +16,16 @@ type AuditEvent struct {
 	// Who caused the event: a user ID, a client_id, "operator" or "system". A client_id that looks like one of the other values gets the
 	// prefix "client:", as in "client:system". Empty if the caller was not authenticated.
 	Actor string `json:"actor"`
-	// The name of the user or client that caused the event. Absent if that user or client no longer exists.
+	// The name of the user or client that caused the event. Absent if that user or client no longer exists. For the
+	// operator, it names the Linux user, as in "operator (root)". The hash covers that name, because `user_agent` begins with it.
 	ActorName string `json:"actor_name,omitzero"`
 	Target    string `json:"target"` // The user or resource that the event is about.
 	// The name of the user or resource that the event is about. Absent for a deleted user.
 	TargetName string `json:"target_name,omitzero"`
 	Result     string `json:"result"` // Either `success` or `refused`.
 	// For a refusal, its error code. For a change of permissions, what was added and removed, such as "+admin -user".
-	// For the deletion of a resource, its name, such as "name=shop".
+	// For the deletion of a resource, its name, such as "name=shop". For the types that end with values_changed, and for
+	// user.attributes_changed, the old and new values, such as "trade_limit: 1000 -> 5000; desk: changed".
 	Reason    string `json:"reason"`
 	IPAddress string `json:"ip_address"` // The IP address from which the request came.
 	UserAgent string `json:"user_agent"` // The browser or program that sent the request.
@@ -57,6 +59,13 @@ type AuditEvent struct {
 	// Marks a break in a site's audit log. The value is "gap" if some of the site's events are missing before this event. The value is
 	// "fork" if this event contradicts the site's earlier events.
 	SiteBreak string `json:"site_break,omitzero"`
+}
+
+// ExportedAuditEvent is one line of an export of the audit log.
+type ExportedAuditEvent struct {
+	AuditEvent
+	// The checkpoint that records the deletion of all earlier events, and the checkpoint of this event. Most events have neither.
+	Checkpoints []AuditCheckpoint `json:"checkpoints,omitzero"`
 }
 
 // LiveEvent is one message in the live stream of audit events.

@@ -196,6 +196,7 @@ func applyAndFollow(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 		followPosix(tx, changes)
 		followProvisioners(tx, m, before, changes)
 		announceStandings(tx, m, cmd, before, changes)
+		auditValues(tx, m, cmd, before, changes)
 		return nil
 	})
 	if refusal != nil {

@@ -115,6 +115,11 @@ func TestImportedRightsGetTheEntriesOfTheAPI(t *testing.T) {
 			there := entriesOf(byAPI, "", func() { byAPI.do(&UpdateUser{User: edited}) })
 			back := entriesOf(byAPI, "", func() { byAPI.do(&UpdateUser{User: stored}) })
 
+			if name == "attribute" { // the values follow an import's own entries, and precede a command's
+				slices.Reverse(there)
+				slices.Reverse(back)
+			}
+
 			s := &importer{machine: base.copy(t), cursor: base.cursor, policy: base.policy, batch: base.batch}
 			s.wantEntries("the change", people(changed), there...)
 			s.wantEntries("the same row again", people(changed))
@@ -204,7 +209,8 @@ func TestImportAuditsRolesAndGroups(t *testing.T) {
 	s.wantEntries("a scope", ImportBatch{Roles: []ImportedRole{crew}}, "role.scopes_changed +admin:roles", "role.saved scopes")
 
 	crew.Role.SecondFactor = true
-	s.wantEntries("a second factor", ImportBatch{Roles: []ImportedRole{crew}}, "role.saved second_factor")
+	s.wantEntries("a second factor", ImportBatch{Roles: []ImportedRole{crew}},
+		"role.saved second_factor", "role.values_changed second_factor: false -> true")
 
 	deck := ImportBatch{Groups: []ImportedGroup{importedGroupWith(1, "Deck", "keepers")}}
 	s.wantEntries("a group's role", deck, "group.roles_changed +keepers", "group.saved roles")

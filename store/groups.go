@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -157,6 +158,25 @@ func (r *Reader) ClientsNaming(roleOrGroup iam.ID, most int) []iam.ID {
 // RestrictedClients returns the ids of the clients that a role or group opens.
 func (r *Reader) RestrictedClients() []iam.ID {
 	return r.ClientsNaming(iam.ID{}, iam.MaxRestrictedClients)
+}
+
+// ClaimsOfAttributes returns the claims of all clients that come from a user attribute. It decodes only the clients
+// that may have one, because thousands of clients can have registered themselves.
+func (r *Reader) ClaimsOfAttributes() (claims []iam.Claim) {
+	c := r.bucket(clients.bucket).cursor()
+	for key, data := c.First(); key != nil; key, data = c.Next() {
+		if !bytes.Contains(data, []byte(iam.AttributeSource)) {
+			continue
+		}
+
+		client, _ := clients.read(r, data)
+		for _, claim := range client.Claims {
+			if strings.HasPrefix(claim.From, iam.AttributeSource) {
+				claims = append(claims, claim)
+			}
+		}
+	}
+	return claims
 }
 
 // ruleKeys returns a client's keys in clients_by_rule. The RestrictedClients are also indexed under the zero id, and

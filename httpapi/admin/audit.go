@@ -48,6 +48,7 @@ func (a *API) auditRoutes() []engine.Route {
 				ID:      "exportEvents",
 				Success: "One event on each line, oldest first.",
 				Text: "Each line is one `AuditEvent` as JSON. The export has the same events as the list with the same filters. " +
+					"Signed events also have the field `checkpoints`, with which `keystone audit verify --file` checks an unfiltered export. " +
 					"If the export fails, the HTTP response ends without its final chunk.",
 				Query: append(auditFilters, auditSearch, auditAfter, auditSites),
 				Media: "application/x-ndjson",
@@ -233,20 +234,42 @@ func (a *API) auditCheckpoints(_ context.Context, x *engine.Exchange, _ engine.N
 		Checkpoints: make([]api.AuditCheckpoint, 0, len(rows)),
 	}
 	for _, c := range rows {
-		out.Checkpoints = append(out.Checkpoints, api.AuditCheckpoint{
-			Sequence:  c.Sequence,
-			Hash:      c.Hash.String(),
-			Time:      c.At.Std(),
-			Removed:   c.Removed,
-			PublicKey: hex.EncodeToString(c.Key),
-			Signature: hex.EncodeToString(c.Signature),
-		})
+		out.Checkpoints = append(out.Checkpoints, describeCheckpoint(c))
 	}
 
 	if len(rows) == checkpointsAtOnce {
 		out.Next = rows[len(rows)-1].Sequence
 	}
 	return out, err
+}
+
+func describeCheckpoint(c iam.AuditCheckpoint) api.AuditCheckpoint {
+	return api.AuditCheckpoint{
+		Sequence:  c.Sequence,
+		Hash:      c.Hash.String(),
+		Time:      c.At.Std(),
+		Removed:   c.Removed,
+		PublicKey: hex.EncodeToString(c.Key),
+		Signature: hex.EncodeToString(c.Signature),
+	}
+}
+
+// exportedEvents puts the checkpoints into their events, so that an export can be verified by itself and still has
+// only one kind of line.
+func exportedEvents(r *store.Reader, entries []iam.AuditEntry) []api.ExportedAuditEvent {
+	events, oldest := make([]api.ExportedAuditEvent, len(entries)), r.Checkpoints(0, 1)
+	for i, event := range audit.Events(r, entries) {
+		e := entries[i]
+		events[i].AuditEvent = event
+
+		if len(oldest) > 0 && oldest[0].Removed && oldest[0].Hash == e.Previous {
+			events[i].Checkpoints = append(events[i].Checkpoints, describeCheckpoint(oldest[0]))
+		}
+		if own, isSigned := r.Checkpoint(e.Sequence); isSigned && !own.Removed {
+			events[i].Checkpoints = append(events[i].Checkpoints, describeCheckpoint(own))
+		}
+	}
+	return events
 }
 
 // exportAudit writes the audit log as JSON lines, the oldest first, however long it is.
@@ -285,9 +308,9 @@ func (a *API) exportAudit(x *engine.Exchange) error {
 			return false, err
 		}
 
-		var events []api.AuditEvent
+		var events []api.ExportedAuditEvent
 		if err := a.Store.View(func(r *store.Reader) error {
-			events = audit.Events(r, entries)
+			events = exportedEvents(r, entries)
 			return nil
 		}); err != nil {
 			return false, err

@@ -390,7 +390,7 @@ func (x *Exchange) Origin() fsm.Origin {
 		RequestID: x.idempotencyID(),
 		Actor:     x.actor(),
 		Agent:     x.Agent,
-		UserAgent: string(x.HTTP.UserAgent()),
+		UserAgent: x.userAgent(),
 		Trace:     x.id,
 		Language:  string(x.HTTP.Request.Header.Peek(fasthttp.HeaderAcceptLanguage)),
 	}
@@ -400,6 +400,19 @@ func (x *Exchange) Origin() fsm.Origin {
 
 	o.Receipts, o.Diagnosis = x.receipts, x.diagnosis
 	return o
+}
+
+// userAgent also names the Linux user if the actor is the operator, and the socket tells who that is.
+func (x *Exchange) userAgent() string {
+	sent := string(x.HTTP.UserAgent())
+	if !x.Operator || x.actor() != iam.ActorOperator {
+		return sent
+	}
+
+	if name := linuxUserOf(x.HTTP.Conn()); name != "" {
+		return iam.WithLinuxUser(name, sent)
+	}
+	return sent
 }
 
 // actor is empty for an unauthenticated caller.

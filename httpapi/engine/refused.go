@@ -71,7 +71,7 @@ func (x *Exchange) refused(err error) {
 		e.IP = ip.String()
 	}
 
-	e.UserAgent = string(x.HTTP.UserAgent())
+	e.UserAgent = x.userAgent()
 	x.server.Audit.Refused(e)
 }
 

@@ -17,7 +17,7 @@ type AccessRules struct {
 	AllowedRoles  []ID    `cbor:"70,keyasint,omitempty"`
 	AllowedGroups []ID    `cbor:"71,keyasint,omitempty"`
 	SecondFactor  bool    `cbor:"72,keyasint,omitempty"`
-	Claims        []Claim `cbor:"73,keyasint,omitempty"` // sorted by name
+	Claims        []Claim `cbor:"73,keyasint,omitempty" audit:"values"` // sorted by name
 
 	// The holders of AdmittedRoles and the members of AdmittedGroups may use the application, even if they are
 	// outsiders. Unlike the allowed ones, these lists keep nobody else out.
@@ -42,11 +42,11 @@ type AccessRules struct {
 // Claim defines one claim of an application. Its value comes from the matching cases in When, then from the source in
 // From, and otherwise from Value.
 type Claim struct {
-	Name  string      `cbor:"1,keyasint"`
+	Name  string      `cbor:"1,keyasint" audit:"-"`
 	From  string      `cbor:"2,keyasint,omitempty"` // one of ClaimSources, or AttributeSource and a name
 	When  []ClaimCase `cbor:"3,keyasint,omitempty"`
-	Value string      `cbor:"4,keyasint,omitempty"`
-	Type  string      `cbor:"5,keyasint,omitempty"` // "" = the type depends on From
+	Value string      `cbor:"4,keyasint,omitempty" audit:"secret"` // a proxy may pass it on as a shared secret
+	Type  string      `cbor:"5,keyasint,omitempty"`                // "" = the type depends on From
 	// Nested splits the name at its dots into nested objects.
 	Nested bool `cbor:"390,keyasint,omitempty"`
 }

@@ -104,6 +104,24 @@ const (
 	ActorSystem   = "system"   // the cluster itself
 )
 
+// linuxUserMark begins the user agent of the operator's requests. The hash of an entry covers that field, so existing
+// verifiers protect the name too.
+const linuxUserMark = "Linux user "
+
+// WithLinuxUser returns the user agent for an audit entry of the operator.
+func WithLinuxUser(name, userAgent string) string { return linuxUserMark + name + "; " + userAgent }
+
+// LinuxUser returns who has used the operator's socket, or "". Other actors choose their whole user agent themselves.
+func (e AuditEntry) LinuxUser() string {
+	rest, isMarked := strings.CutPrefix(e.UserAgent, linuxUserMark)
+	if !isMarked || e.Actor != ActorOperator {
+		return ""
+	}
+
+	name, _, _ := strings.Cut(rest, ";")
+	return name
+}
+
 // clientActor stands before a client_id that would read like another kind of actor.
 const clientActor = "client:"
 

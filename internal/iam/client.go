@@ -25,7 +25,7 @@ type Client struct {
 	PreviousDigest  []byte     `cbor:"5,keyasint,omitempty"` // the secret before the last rotation …
 	PreviousUntil   Time       `cbor:"6,keyasint,omitempty"` // … which is good until then
 	Name            string     `cbor:"7,keyasint"`
-	Description     string     `cbor:"8,keyasint,omitempty"`
+	Description     string     `cbor:"8,keyasint,omitempty" audit:"-"`
 	Type            ClientType `cbor:"9,keyasint"`
 	Active          bool       `cbor:"10,keyasint"`
 	Hold            Hold       `cbor:"60,keyasint,omitempty"`
@@ -37,9 +37,9 @@ type Client struct {
 	RatePerMinute   int64      `cbor:"16,keyasint,omitempty"` // 0 = no limit of its own
 	RatePerHour     int64      `cbor:"17,keyasint,omitempty"`
 	AllowedIPs      []string   `cbor:"18,keyasint,omitempty"` // CIDR, v4 and v6; empty = from everywhere
-	ContactEmail    string     `cbor:"19,keyasint,omitempty"`
-	WebsiteURL      string     `cbor:"20,keyasint,omitempty"`
-	WebhookURL      string     `cbor:"21,keyasint,omitempty"`
+	ContactEmail    string     `cbor:"19,keyasint,omitempty" audit:"-"`
+	WebsiteURL      string     `cbor:"20,keyasint,omitempty" audit:"-"`
+	WebhookURL      string     `cbor:"21,keyasint,omitempty" audit:"-"`
 	LastUsed        Time       `cbor:"22,keyasint,omitempty"`
 	TotalRequests   int64      `cbor:"23,keyasint,omitempty"`
 	CreatedAt       Time       `cbor:"24,keyasint"`
@@ -101,7 +101,7 @@ type Client struct {
 	Organization ID `cbor:"350,keyasint,omitzero"`
 
 	// Workload authenticates as the client in place of a secret.
-	Workload *Workload `cbor:"470,keyasint,omitempty"`
+	Workload *Workload `cbor:"470,keyasint,omitempty" audit:"values"`
 	// WorkloadBearer is sent when the keys of the workload's issuer are fetched. It is sealed under DataKeyProviders.
 	WorkloadBearer []byte `cbor:"471,keyasint,omitempty"`
 

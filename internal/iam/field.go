@@ -23,8 +23,8 @@ type Field[R any] struct {
 	Needs Need
 	// When limits Needs to some changes. If it is nil, Needs applies to all changes.
 	When func(old, next *R) bool
-	// Audit is the type of the audit entry that shows the change. "": there is only the entry for the row. For a
-	// user, only a switch can have one.
+	// Audit is the type of the audit entry that shows the change. "": ValueChanges shows it. For a user, only a
+	// switch can have one, and other fields are only named.
 	Audit string
 }
 

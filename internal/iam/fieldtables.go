@@ -21,7 +21,7 @@ var RoleFields = Fields[Role]{
 		Name:  "second_factor",
 		Needs: Need{ScopeAdminRoles, "can weaken sign-in security for users with this role, or sign them out", InsufficientScope},
 	},
-	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk},
+	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk, Audit: "role.protection_changed"},
 	{Go: "BuiltIn"},
 	{Go: "DirectoryName", Name: "displayName"},
 	{Go: "ExternalID", Name: "externalId"},

@@ -12,7 +12,7 @@ import (
 type Group struct {
 	ID          ID     `cbor:"1,keyasint"`
 	Name        string `cbor:"2,keyasint"` // unique without regard to letter case
-	Description string `cbor:"3,keyasint,omitempty"`
+	Description string `cbor:"3,keyasint,omitempty" audit:"-"`
 	Roles       []ID   `cbor:"4,keyasint,omitempty"`
 	Parents     []ID   `cbor:"5,keyasint,omitempty"` // the groups that this one is inside
 	Provider    ID     `cbor:"6,keyasint,omitzero"`  // the provider that decides the members; zero: administrators or SCIM do
@@ -124,8 +124,13 @@ var GroupFields = Fields[Group]{
 		Needs: changesMembers,
 		When:  func(_, next *Group) bool { return !next.Provider.IsZero() },
 	},
-	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk},
-	{Go: "ManagedBy", Name: "managed_by", Needs: Need{ScopeAdminRoles, "decides who can add members", InsufficientScope}},
+	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk, Audit: "group.protection_changed"},
+	{
+		Go:    "ManagedBy",
+		Name:  "managed_by",
+		Needs: Need{ScopeAdminRoles, "decides who can add members", InsufficientScope},
+		Audit: "group.managers_changed",
+	},
 	{
 		Go:    "AllowRequests",
 		Name:  "allow_requests",

@@ -21,15 +21,15 @@ type MailServer struct {
 	Port     int    `cbor:"2,keyasint"`
 	TLS      string `cbor:"3,keyasint"` // a key of MailPorts
 	From     string `cbor:"4,keyasint"`
-	Username string `cbor:"5,keyasint,omitempty"`
-	Password string `cbor:"6,keyasint,omitempty"` // sealed, in Base64; with OAuth the secret of its client
+	Username string `cbor:"5,keyasint,omitempty" audit:"secret"`
+	Password string `cbor:"6,keyasint,omitempty" audit:"secret"` // sealed, in Base64; with OAuth the secret of its client
 
 	OAuth MailOAuth `cbor:"170,keyasint,omitzero"`
 }
 
 // MailOAuth is the OAuth client whose tokens a mail server takes in place of a password (XOAUTH2). The zero value is none.
 type MailOAuth struct {
-	TokenURL string `cbor:"1,keyasint"`
+	TokenURL string `cbor:"1,keyasint" audit:"host"`
 	ClientID string `cbor:"2,keyasint"`
 	Scope    string `cbor:"3,keyasint,omitempty"` // "" = that of Microsoft 365
 }

@@ -4,7 +4,7 @@ package iam
 type Role struct {
 	ID          ID     `cbor:"1,keyasint"`
 	Name        string `cbor:"2,keyasint"`
-	Description string `cbor:"3,keyasint,omitempty"`
+	Description string `cbor:"3,keyasint,omitempty" audit:"-"`
 	Scopes      []ID   `cbor:"4,keyasint,omitempty"`
 	CreatedAt   Time   `cbor:"5,keyasint"`
 	UpdatedAt   Time   `cbor:"6,keyasint"`

@@ -88,7 +88,7 @@ type Settings struct {
 	Mail    MailServer     `cbor:"120,keyasint,omitzero"`
 	Backups BackupSchedule `cbor:"121,keyasint,omitzero"`
 	// Authorities are certificates as PEM that every node trusts for the connections that it opens.
-	Authorities string `cbor:"122,keyasint,omitempty"`
+	Authorities string `cbor:"122,keyasint,omitempty" audit:"secret"`
 
 	// SecondFactorFrom ends the grace period of PolicyRequired; 0 = there is none. Read it through RequiresSecondFactor.
 	SecondFactorFrom Time `cbor:"420,keyasint,omitempty"`

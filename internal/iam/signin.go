@@ -11,10 +11,10 @@ type SignIn struct {
 	// ask for all that a person holds.
 	Asks           []string `cbor:"33,keyasint,omitempty"`
 	RedirectURIs   []string `cbor:"34,keyasint,omitempty"`
-	LogoutURIs     []string `cbor:"35,keyasint,omitempty"` // post_logout_redirect_uris
-	BackchannelURI string   `cbor:"36,keyasint,omitempty"` // where logout tokens are sent
+	LogoutURIs     []string `cbor:"35,keyasint,omitempty"`              // post_logout_redirect_uris
+	BackchannelURI string   `cbor:"36,keyasint,omitempty" audit:"host"` // where logout tokens are sent
 	// WithoutPKCE excuses a confidential client whose software sends no code_challenge.
-	WithoutPKCE bool   `cbor:"37,keyasint,omitempty"`
+	WithoutPKCE bool   `cbor:"37,keyasint,omitempty" audit:"inverted"`
 	IDAlgorithm string `cbor:"38,keyasint,omitempty"` // signs its ID tokens; "" = RS256
 	// Grants are the grant types that the client may use. If it is nil, AllowsGrant applies defaults, such as
 	// DefaultGrants for clients that predate this field.
@@ -26,7 +26,7 @@ type SignIn struct {
 	BoundTokens bool `cbor:"46,keyasint,omitempty"`
 	// Keys is the JWK Set with which the client signs, and KeysURI where it publishes one. See AuthMethod.
 	Keys    []byte `cbor:"47,keyasint,omitempty"`
-	KeysURI string `cbor:"48,keyasint,omitempty"`
+	KeysURI string `cbor:"48,keyasint,omitempty" audit:"host"`
 
 	// CertThumbprints identify the certificates with which the client authenticates in the TLS handshake
 	// (self_signed_tls_client_auth, RFC 8705 §2.2).

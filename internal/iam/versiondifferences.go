@@ -55,6 +55,9 @@ const FormsAreRedirected VersionRule = 12
 // OneWayToChange means that a change of a user or a client has the same consequences, whoever makes it.
 const OneWayToChange VersionRule = 12
 
+// ValuesAreAudited means that the audit log has the old and new values of settings, rules and mapped attributes.
+const ValuesAreAudited VersionRule = 12
+
 // Imports
 
 // SixImportRules means that files, databases and exports are imported by the six rules of docs/reference/imports.md.

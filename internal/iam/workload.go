@@ -15,8 +15,8 @@ type Workload struct {
 	Conditions []ClaimCondition `cbor:"3,keyasint,omitempty"` // sorted by claim
 	// Keys is the issuer's JWK Set, and KeysURI is where it is published. Without either, discovery finds the keys.
 	Keys      []byte `cbor:"4,keyasint,omitempty"`
-	KeysURI   string `cbor:"5,keyasint,omitempty"`
-	Authority string `cbor:"6,keyasint,omitempty"` // PEM: the only certificate authorities that are trusted when the keys are fetched
+	KeysURI   string `cbor:"5,keyasint,omitempty" audit:"host"`
+	Authority string `cbor:"6,keyasint,omitempty" audit:"secret"` // PEM: the only certificate authorities that are trusted when the keys are fetched
 }
 
 // ClaimCondition is a value that a claim of a workload's token must have.

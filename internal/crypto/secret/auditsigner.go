@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -16,6 +17,9 @@ import (
 type AuditSigner struct {
 	keys atomic.Pointer[auditKeys]
 }
+
+// ErrOtherAuditKey is why a checkpoint fails after a change of the cluster secret, and also after a forgery.
+var ErrOtherAuditKey = errors.New("signed by another key")
 
 type auditKeys struct {
 	// The private key is hidden behind a function; see ClusterSecret for the reason.
@@ -41,12 +45,21 @@ func (n *AuditSigner) Use(current ClusterSecret, previous ...ClusterSecret) {
 	n.keys.Store(keys)
 }
 
-// AuditSignerOf returns an AuditSigner for a public key in the format that Key returns. It can verify but not sign.
-func AuditSignerOf(key string) (*AuditSigner, bool) {
-	raw, err := hex.DecodeString(key)
+// AuditSignerOf returns an AuditSigner for public keys in the format that Key returns, with commas between them. It can
+// verify but not sign.
+func AuditSignerOf(list string) (*AuditSigner, bool) {
+	keys := &auditKeys{}
+	for key := range strings.SplitSeq(list, ",") {
+		raw, err := hex.DecodeString(key)
+		if err != nil || len(raw) != ed25519.PublicKeySize {
+			return nil, false
+		}
+		keys.public = append(keys.public, raw)
+	}
+
 	n := &AuditSigner{}
-	n.keys.Store(&auditKeys{public: []ed25519.PublicKey{raw}})
-	return n, err == nil && len(raw) == ed25519.PublicKeySize
+	n.keys.Store(keys)
+	return n, true
 }
 
 func (s ClusterSecret) auditKey() ed25519.PrivateKey {
@@ -81,5 +94,5 @@ func (n *AuditSigner) Check(c iam.AuditCheckpoint) error {
 		}
 		return errors.New("it was altered or damaged. Compare the log with an earlier export or backup")
 	}
-	return fmt.Errorf("it was signed with an unknown key. If you changed the cluster secret, set KEYSTONE_SECRET_PREVIOUS to the old secret. The unknown key is %x", c.Key)
+	return fmt.Errorf("it was %w, %x. If you changed the cluster secret, set KEYSTONE_SECRET_PREVIOUS to the old secret", ErrOtherAuditKey, c.Key)
 }

@@ -48,7 +48,7 @@ const eventTypes = `
 	authority.domain_added authority.saved
 	browser.ended browser.finished browser.proved browser.started
 	client.cache_lease_suspended client.created client.deleted client.keys_sent_to_site client.locked_down
-	client.refused client.revoked client.secret_rotated client.updated
+	client.refused client.revoked client.secret_rotated client.updated client.values_changed
 	cluster.backup_copied cluster.backup_lost cluster.backup_made cluster.backup_read cluster.compacted
 	cluster.compaction_started cluster.date_confirmed cluster.epoch_raised cluster.initialized
 	cluster.key_replacement_canceled cluster.key_replacement_started cluster.keys_replaced
@@ -66,7 +66,7 @@ const eventTypes = `
 	factor.setup_code_created factor.setup_code_revoked factor.sync_changed
 	finding.began finding.ended
 	group.deleted group.invitation_created group.managers_changed group.members_changed group.parents_changed
-	group.posix_changed group.protection_changed group.roles_changed group.saved
+	group.posix_changed group.protection_changed group.roles_changed group.saved group.values_changed
 	identity.excluded identity.linked identity.unlinked
 	import.batch import.forgotten
 	invitation.created invitation.revoked invitation.used
@@ -86,12 +86,12 @@ const eventTypes = `
 	provider.deleted provider.leavers_confirmed provider.leavers_held provider.leavers_settled provider.saved
 	request.refused
 	restore.change_confirmed restore.change_listed restore.change_resumed
-	role.deleted role.protection_changed role.saved role.scopes_changed
+	role.deleted role.protection_changed role.saved role.scopes_changed role.values_changed
 	saml_key.saved
 	scope.deleted scope.saved
 	session.ended session.limit_reached session.redeemed session.refreshed session.replayed session.revoked
 	session.started
-	settings.changed
+	settings.changed settings.values_changed
 	setup_link.created setup_link.revoked setup_link.used
 	shared_computer.marked shared_computer.unmarked
 	site.account_disabled site.account_released site.added site.emergency_extended site.emergency_requested
@@ -105,7 +105,7 @@ const eventTypes = `
 	ssh_key.added ssh_key.removed
 	stream.deleted stream.replayed stream.saved
 	token.revoked
-	user.access_ended user.access_restored user.activity_changed user.blocked user.change_explained user.confirmed user.created
+	user.access_ended user.access_restored user.activity_changed user.attributes_changed user.blocked user.change_explained user.confirmed user.created
 	user.deleted user.disabled user.email_changed user.enabled user.expired user.expiry_changed user.groups_changed
 	user.left_directory user.link_renewed user.locked user.locked_by_administrator user.locked_down
 	user.membership_end_changed user.membership_expired user.offboarded user.organization_changed user.owner_changed

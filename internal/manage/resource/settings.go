@@ -70,7 +70,11 @@ func (s *Service) planSettings(_ context.Context, by iam.Permissions, old iam.Se
 	}
 
 	p.command = func(ctx context.Context, o fsm.Origin) (fsm.Command, error) {
-		return &fsm.ChangeSettings{Settings: next, Was: old.Version, Names: names}, withdraw(ctx, o)
+		change := &fsm.ChangeSettings{Settings: next, Was: old.Version, Names: names}
+		if s.State.CommandVersion().Has(iam.ValuesAreAudited) {
+			change.Values = settings.ValueChanges(old, next)
+		}
+		return change, withdraw(ctx, o)
 	}
 	if len(changed) == 0 {
 		return p, nil

@@ -30,6 +30,10 @@ func Events(r *store.Reader, entries []iam.AuditEntry) []api.AuditEvent {
 
 		events[i] = Event(e)
 		events[i].ActorName, events[i].TargetName = named(e.Actor), named(e.Target)
+		if linuxUser := e.LinuxUser(); linuxUser != "" {
+			events[i].ActorName = iam.ActorOperator + " (" + linuxUser + ")"
+		}
+
 		annotate(&events[i], e, named)
 		events[i].Username = named(events[i].UserID)
 	}

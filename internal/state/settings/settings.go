@@ -127,6 +127,16 @@ func Differing(a, b iam.Settings) []string {
 	return DifferingAmong(a, b, func(string) bool { return true })
 }
 
+// ValueChanges lists the old and new values of the settings that differ, for the audit log.
+func ValueChanges(old, next iam.Settings) (changes []string) {
+	for _, row := range table {
+		if was, is := row.Value(old), row.Value(next); was != is {
+			changes = append(changes, iam.TextChange(row.Name, was, is))
+		}
+	}
+	return changes
+}
+
 // DifferingAmong compares only the chosen settings, which is much cheaper if they are few.
 func DifferingAmong(a, b iam.Settings, isChosen func(name string) bool) []string {
 	var names []string

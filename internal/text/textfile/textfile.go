@@ -67,6 +67,11 @@ func Decode(text []byte) []byte {
 	return decoded
 }
 
+// NewReader is like Decode, for a text of any size.
+func NewReader(r io.Reader) io.Reader {
+	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
+}
+
 // TooLargeError is the refusal of a file that exceeds its limit.
 type TooLargeError string
 

@@ -247,7 +247,9 @@ func auditExportCommand() *cobra.Command {
 
 If this cluster has sites (remote clusters), the output begins with the events that each site has reported. These events
 have the field "site". With --after, the sites' events are left out, because each site has its own sequence numbers. To
-include them anyway, add --sites.`,
+include them anyway, add --sites.
+
+To check an export without filters later, use "keystone audit verify --file".`,
 		Example: `  keystone audit export > audit.jsonl
   keystone audit export --user grace --from 2026-01-01 --to 2026-01-31
   keystone audit export --after 120000 >> audit.jsonl`,

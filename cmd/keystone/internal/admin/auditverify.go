@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -36,6 +37,10 @@ type verification struct {
 	SignedAt    *time.Time `json:"signed_at"`
 	Signatures  string     `json:"signatures"` // "good" or "not checked"
 	Key         string     `json:"key"`        // the public key that the signatures were checked with
+
+	// Only an export can have more than what is proven to be intact.
+	UnprovenUpTo uint64 `json:"unproven_up_to,omitempty"` // its last entry, if that comes after Last
+	SiteEvents   int    `json:"site_events,omitempty"`
 }
 
 func auditVerifyCommand() *cobra.Command {
@@ -44,8 +49,9 @@ func auditVerifyCommand() *cobra.Command {
 		Use:   "verify",
 		Short: "Check that nobody has altered the audit log",
 		Long: `Checks the whole audit log and reports the first entry that was changed or is missing. The command gets the log from a
-running node. With --file, the command instead reads the state file (state.db) of a stopped node, or a copy of that
-file.
+running node. With --file, the command instead reads the state file (state.db) of a stopped node, or the output of
+"keystone audit export" without filters. An export needs --key or --anchor, and the command says up to which entry they
+prove it.
 
 The log contains signed checkpoints. To check the signatures, the command uses the cluster secret from KEYSTONE_SECRET
 or from the data folder. The command also prints a public key. Anybody can check the log with that public key (--key),
@@ -56,44 +62,104 @@ cluster, and pass it to --anchor the next time. An attacker who has the cluster 
 could replace the whole log. With --anchor, the command detects such a replacement.`,
 		Example: `  keystone audit verify
   keystone audit verify --file /var/lib/keystone/state.db
+  keystone audit verify --file audit.jsonl --key 3b6a…
   keystone audit verify --anchor 1200:5f0c…`,
 		Args: cobra.NoArgs,
 	}))
-	cmd.Flags().StringVar(&file, "file", "", "read the log from this state.db file instead of from a running node")
-	cmd.Flags().StringVar(&key, "key", "", "check signatures with this public key instead of the cluster secret")
+	cmd.Flags().StringVar(&file, "file", "", "read the log from this export or state.db file instead of from a running node")
+	cmd.Flags().StringVar(&key, "key", "", "check signatures with this public key instead of the cluster secret. Separate several keys with commas")
 	cmd.Flags().StringVar(&anchor, "anchor", "", "check that nobody has replaced the log since an earlier run of this command. Pass the value that the earlier run printed as \"head\", in the form sequence:hash")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		mark, err := parseAnchor(anchor)
 		if err != nil {
 			return err
 		}
-		notary, err := auditSignerFor(cmd, file, key)
+
+		signatures := new(signatureCheck)
+		if key != "" {
+			var ok bool
+			if signatures.notary, ok = secret.AuditSignerOf(key); !ok {
+				return cli.BadValue("key", "must be 64 hexadecimal digits: use the public key that \"keystone audit verify\" printed")
+			}
+		}
+
+		text, export := openExport(file)
+		if export == nil {
+			return signatures.explain(verifyLog(cmd, file, signatures, mark))
+		}
+		defer func() { _ = export.Close() }()
+
+		v, err := (&exportCheck{path: file, signatures: signatures, mark: mark}).verify(text)
+		if err != nil {
+			return signatures.explain(err)
+		}
+		return printExportVerification(cmd, v)
+	}
+	return cmd
+}
+
+// verifyLog checks the log of a running node, or that in a state file. Without --key, it uses the cluster secret.
+func verifyLog(cmd *cobra.Command, file string, signatures *signatureCheck, mark anchor) (err error) {
+	if signatures.notary == nil {
+		secrets, err := SecretsOf(cmd, file)
 		if err != nil {
 			return err
 		}
-		var signed func(iam.AuditCheckpoint) error
-		if notary != nil {
-			signed = notary.Check
+		if len(secrets) > 0 {
+			signatures.notary = secret.NewAuditSigner(secrets[0], secrets[1:]...)
 		}
-		chain := &iam.AuditChain{Signed: signed}
-		if file != "" {
-			chain, err = verifyFile(file, signed, &mark)
-		} else {
-			err = operator.Run(cmd, func(_ context.Context, c *client.Client) error {
-				chain, err = verifyNode(cmd.Context(), c, signed, &mark)
-				return err
-			})
-		}
-		if err == nil && file != "" && mark.sequence > chain.Last {
-			fmt.Fprintln(cmd.ErrOrStderr(), "A state file lacks the last few seconds if its node crashed, or was running when the file was copied. "+
-				"In that case, check the running node, without --file.")
-		}
-		if err = errors.Join(err, mark.check(chain, err)); err != nil {
-			return err
-		}
-		return printVerification(cmd, chain, notary)
 	}
-	return cmd
+
+	var chain *iam.AuditChain
+	if file != "" {
+		chain, err = verifyFile(file, signatures.check, &mark)
+	} else {
+		err = operator.Run(cmd, func(_ context.Context, c *client.Client) (err error) {
+			chain, err = verifyNode(cmd.Context(), c, signatures.check, &mark)
+			return err
+		})
+	}
+
+	if err == nil && file != "" && mark.sequence > chain.Last {
+		fmt.Fprintln(cmd.ErrOrStderr(), "A state file lacks the last few seconds if its node crashed, or was running when the file was copied. "+
+			"In that case, check the running node, without --file.")
+	}
+	if err = errors.Join(err, mark.check(chain, err)); err != nil {
+		return err
+	}
+	return printVerification(cmd, verificationOf(chain, signatures.notary))
+}
+
+// signatureCheck verifies checkpoints, and remembers one that another key has signed.
+type signatureCheck struct {
+	notary  *secret.AuditSigner // nil: signatures are not checked
+	foreign *iam.AuditCheckpoint
+}
+
+func (s *signatureCheck) check(c iam.AuditCheckpoint) error {
+	if s.notary == nil {
+		return nil
+	}
+
+	err := s.notary.Check(c)
+	if errors.Is(err, secret.ErrOtherAuditKey) {
+		s.foreign = &c
+	}
+	return err
+}
+
+// explain rewords a failure that a routine change of the cluster secret causes too. It stays a failure, because a
+// forger would also sign with a new key.
+func (s *signatureCheck) explain(err error) error {
+	if err == nil || s.foreign == nil {
+		return err
+	}
+
+	return fmt.Errorf("the audit log can't be verified, because entry %d is signed by another key, %x. "+
+		"Either the cluster secret was changed, after which Keystone signs the whole log again, or the log is forged. "+
+		"After a change, pass to --key the public key that \"keystone secret replace\" printed. Don't copy the key from this message. "+
+		"Add --anchor with a \"head\" from before the change, to prove that the older entries are the same. "+
+		"A file from before the change needs the old key; --key accepts several keys with commas between them", s.foreign.Sequence, s.foreign.Key)
 }
 
 // anchor is the value of --anchor: the last entry of the log, as an earlier run printed it.
@@ -139,24 +205,6 @@ func (a anchor) check(chain *iam.AuditChain, broken error) error {
 		Sequence: a.sequence,
 		What:     fmt.Sprintf("the entry's hash is %s, but the hash in --anchor is %s. This means that the log was rewritten", a.current, a.hash),
 	}
-}
-
-// auditSignerFor returns a signer for checking signatures, from --key or else from the cluster secret. It returns nil
-// if neither is available.
-func auditSignerFor(cmd *cobra.Command, file, key string) (*secret.AuditSigner, error) {
-	if key != "" {
-		n, ok := secret.AuditSignerOf(key)
-		if !ok {
-			return nil, cli.BadValue("key", "must be 64 hexadecimal digits: use the public key that \"keystone audit verify\" printed")
-		}
-		return n, nil
-	}
-
-	secrets, err := SecretsOf(cmd, file)
-	if err != nil || len(secrets) == 0 {
-		return nil, err
-	}
-	return secret.NewAuditSigner(secrets[0], secrets[1:]...), nil
 }
 
 // SecretsOf returns the cluster secrets, with the current one first, or nothing if it finds none. It looks in the
@@ -371,7 +419,7 @@ func entryOf(e api.AuditEvent) iam.AuditEntry {
 	return entry
 }
 
-func printVerification(cmd *cobra.Command, chain *iam.AuditChain, notary *secret.AuditSigner) error {
+func verificationOf(chain *iam.AuditChain, notary *secret.AuditSigner) verification {
 	v := verification{
 		First:       chain.First,
 		Last:        chain.Last,
@@ -386,10 +434,15 @@ func printVerification(cmd *cobra.Command, chain *iam.AuditChain, notary *secret
 	if notary != nil {
 		v.Signatures, v.Key = "good", notary.Key()
 	}
+	return v
+}
 
+func (v verification) writeJSON(out io.Writer) error { return json.NewEncoder(out).Encode(v) }
+
+func printVerification(cmd *cobra.Command, v verification) error {
 	out := cmd.OutOrStdout()
 	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
-		return json.NewEncoder(out).Encode(v)
+		return v.writeJSON(out)
 	}
 	if v.First == 0 {
 		fmt.Fprintln(out, "the audit log is empty")
@@ -409,7 +462,7 @@ func printVerification(cmd *cobra.Command, chain *iam.AuditChain, notary *secret
 			v.Checkpoints, v.SignedUpTo, v.SignedAt.Format(time.RFC3339))
 	}
 
-	if notary == nil {
+	if v.Key == "" {
 		fmt.Fprintln(out, "signatures   not checked: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or give the public key with --key")
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 
@@ -179,6 +180,7 @@ func (r *secretReplacement) checkNodes(status api.Cluster, fresh secret.ClusterS
 func (r *secretReplacement) printNextSteps(fresh secret.ClusterSecret, nodes int) {
 	out := r.cmd.OutOrStdout()
 	fmt.Fprintf(out, "Saved the new cluster secret in %s (fingerprint %s).\n", r.file, fresh.Fingerprint())
+	printAuditKey(out, fresh)
 	r.printRestart()
 
 	if nodes > 1 && r.with == "" {
@@ -189,6 +191,13 @@ func (r *secretReplacement) printNextSteps(fresh secret.ClusterSecret, nodes int
 	fmt.Fprint(out, "\nAfter the last restart, the cluster switches to the new secret, and makes its scheduled backup at once. Your\n"+
 		"recovery kit won't fit new backups, so put a new kit and a backup on a stick, on any one machine:\n\n"+
 		"  keystone secret status --wait 5m\n  keystone recovery-kit create FILE\n  keystone backup copy FOLDER\n\nKeep the old kit or secret for as long as you keep older backups.\n")
+}
+
+// printAuditKey shows the key that an auditor needs after the change. Only here does it come from the secret itself,
+// and not from a log that may be forged.
+func printAuditKey(out io.Writer, fresh secret.ClusterSecret) {
+	fmt.Fprintf(out, "After the switch, the audit log is signed by a new public key. Give it to whoever runs \"keystone audit verify --key\":\n"+
+		"public key: %s\n\n", secret.NewAuditSigner(fresh).Key())
 }
 
 func (r *secretReplacement) printRestart() {

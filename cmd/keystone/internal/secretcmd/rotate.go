@@ -180,6 +180,7 @@ func (x *secretRotation) begin(cmd *cobra.Command, status api.Cluster, held []se
 
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Added a new secret to %s. After a restart, this node accepts both the old and the new secret.\n", x.file)
+	printAuditKey(out, fresh)
 
 	if !given {
 		fmt.Fprintf(out, "Run the command below on each of the other machines. Copy the leading space too, so that most shells do not save the\ncommand in their history:\n\n echo %s | keystone secret rotate --with -\n\n", fresh.Reveal())

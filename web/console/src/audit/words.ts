@@ -72,6 +72,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"client.second_factor_changed": ["required a second factor for {}", "stopped requiring a second factor for {}"],
 	"client.secret_rotated": "replaced the secret of {}",
 	"client.trust_changed": ["made {} a trusted client", "removed the “trusted” status of the client {}"],
+	"client.values_changed": "changed the rules of {}",
 	"client.updated": "changed the client {}",
 	"cluster.backup_copied": "copied a backup to another disk",
 	"cluster.backup_lost": "found that a period has vanished from the continuous backup",
@@ -130,6 +131,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"group.members_changed": "changed the members of {}",
 	"group.parents_changed": "changed the parent groups of {}",
 	"group.roles_changed": "changed the roles of the group {}",
+	"group.values_changed": "changed the rules of the group {}",
 	"group.saved": "saved the group {}",
 	"invitation.created": "created an invitation to a group",
 	"invitation.revoked": "withdrew an invitation to a group",
@@ -167,6 +169,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"provider.saved": "saved the identity provider {}",
 	"request.refused": "sent a request that was refused",
 	"role.deleted": "deleted the role {}",
+	"role.values_changed": "changed the rules of the role {}",
 	"role.saved": "saved the role {}",
 	"restore.change_confirmed": "confirmed a change of {} that a restore had undone",
 	"restore.change_listed": "restored the cluster to a time before a change of {} that took access away",
@@ -182,6 +185,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"session.replayed": "used a refresh token that had already been replaced",
 	"session.revoked": "made a change that signed {} out",
 	"session.started": "signed in",
+	"settings.values_changed": "changed the values of settings",
 	"settings.changed": "changed settings",
 	"mail.delayed": "could not send an email to {} yet",
 	"mail.failed": "stopped trying to send an email to {}",
@@ -250,6 +254,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"stream.saved": "saved {}",
 	"token.revoked": "revoked a token",
 	"user.activity_changed": ["enabled {}", "disabled {}"],
+	"user.attributes_changed": "changed the attributes of {}",
 	"user.blocked": "blocked {}",
 	"user.created": "created the account {}",
 	"user.deleted": "deleted the account {}",
@@ -377,6 +382,9 @@ export function changesOf(event: AuditEvent): string {
 	const terms = termsOf(event);
 	if (terms !== undefined) {
 		return terms;
+	}
+	if (type.endsWith(".values_changed") || type === "user.attributes_changed") {
+		return reason;
 	}
 	if (type === "settings.changed") {
 		return target.split(",").map((name) => labels[name] ?? name).join(", ");

@@ -5,5 +5,6 @@ const uuid = /^[0-9a-f]{8}-[0-9a-f-]{27}$/;
 
 // Who is a person or program of the audit log. Those who have no account any more have no name either.
 export function Who({ id, name }: { id: string; name?: string }) {
-	return <strong title={id}>{name || programs[id] || (uuid.test(id) ? `${id.slice(0, 8)}…` : id.replace(/^client:/, ""))}</strong>;
+	const shown = id === "operator" && name?.startsWith("operator (") ? `The ${name}` : name;
+	return <strong title={id}>{shown || programs[id] || (uuid.test(id) ? `${id.slice(0, 8)}…` : id.replace(/^client:/, ""))}</strong>;
 }
