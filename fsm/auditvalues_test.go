@@ -62,6 +62,10 @@ func withAttributes(m *machine, attributes map[string]string) Command {
 
 func TestAuditLogHasOldAndNewValues(t *testing.T) {
 	base := trading(t)
+	var desk iam.Group
+	base.view(func(r *store.Reader) { desk, _ = r.Group(id('g', 1)) })
+	desk.Name, desk.SecondPerson, desk.MaxMembership = "Front Desk", true, 3600
+
 	for name, c := range map[string]struct {
 		cmd  Command
 		want string
@@ -106,8 +110,8 @@ func TestAuditLogHasOldAndNewValues(t *testing.T) {
 			"role.values_changed second_factor: false -> true",
 		},
 		"a group": {
-			&PutGroup{Group: iam.Group{ID: id('g', 1), Name: "Front Desk"}},
-			`group.values_changed name: Desk -> "Front Desk"`,
+			&PutGroup{Group: desk, IfVersion: desk.Version},
+			`group.values_changed name: Desk -> "Front Desk"; require_second_person: false -> true; max_membership: 0 -> 3600`,
 		},
 		"settings with secrets": {
 			editedSettings(base, func(s *iam.Settings) {

@@ -348,9 +348,10 @@ func TestAuditByNameWithChangedFields(t *testing.T) {
 	get[api.Client](s, s.asRoot(patch("/admin/clients/demo", `{"name":"Demonstration"}`)))
 
 	for query, want := range map[string]string{
-		"?actor=ROOT&target=bob&type=user.updated":  "first_name email",
-		"?actor=root&target=Sales&type=group.saved": "description",
-		"?actor=root&target=demo":                   "name",
+		"?actor=ROOT&target=bob&type=user.updated":    "first_name email",
+		"?actor=root&target=Sales&type=group.saved":   "description",
+		"?actor=root&target=demo&type=client.updated": "name",
+		"?target=demo&type=client.values_changed":     "name: Demo -> Demonstration",
 	} {
 		if found := s.events(query).Events; len(found) != 1 || found[0].Reason != want {
 			t.Errorf("%s: %+v, want one event with the reason %q", query, found, want)
