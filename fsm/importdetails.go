@@ -214,8 +214,8 @@ func (b *importing) mayGiveScope(s iam.Scope) bool {
 // source has never set keeps its local value.
 func (b *importing) takeProtection(g *iam.Group, theirs iam.Group, rec *iam.Imported) {
 	theirs.ManagedBy = b.localGroupIDs(theirs.ManagedBy)
-	marks := groupDetails.marks(&theirs)
-	groupDetails.merge(g, &theirs, rec.Details, marks)
+	marks := b.groupDetails().marks(&theirs)
+	b.groupDetails().merge(g, &theirs, rec.Details, marks)
 	rec.Details = marks
 }
 
@@ -231,12 +231,21 @@ func (b *importing) localGroupIDs(theirs []iam.ID) (here []iam.ID) {
 	return iam.SortedIDs(here)
 }
 
-var groupDetails = details[iam.Group]{
-	func(to, from *iam.Group) { to.Protected = from.Protected },
-	func(to, from *iam.Group) { to.ManagedBy = from.ManagedBy },
-	func(to, from *iam.Group) { to.AllowRequests = from.AllowRequests },
-	func(to, from *iam.Group) { to.SecondPerson = from.SecondPerson },
-	func(to, from *iam.Group) { to.MaxMembership = from.MaxMembership },
+// groupDetails depends on the command version, because the stored marks are as long as this list.
+func (b *importing) groupDetails() details[iam.Group] {
+	all := details[iam.Group]{
+		func(to, from *iam.Group) { to.Protected = from.Protected },
+		func(to, from *iam.Group) { to.ManagedBy = from.ManagedBy },
+		func(to, from *iam.Group) { to.AllowRequests = from.AllowRequests },
+	}
+	if !b.m.Version.Has(iam.GrantsAreAccountable) {
+		return all
+	}
+
+	return append(all,
+		func(to, from *iam.Group) { to.SecondPerson = from.SecondPerson },
+		func(to, from *iam.Group) { to.MaxMembership = from.MaxMembership },
+	)
 }
 
 // holdAfterImport turns the help desk's hold into an administrator's hold if the source has disabled the person too,

@@ -110,7 +110,7 @@ func (b *importing) group(row ImportedGroup) {
 	if b.narrows() {
 		wanted := g
 		g = narrowedGroup(here, wanted)
-		rec.Details = groupDetails.marksAfterRefusal(&here, &wanted, &g, earlierDetails, rec.Details)
+		rec.Details = b.groupDetails().marksAfterRefusal(&here, &wanted, &g, earlierDetails, rec.Details)
 		p.marks = withMarksOf(p.marks, rec.Marks, groupTextPart)
 		row.Posix = iam.PosixChoice{}
 	}
