@@ -50,6 +50,30 @@ func (c *RequestEmail) apply(tx *store.Tx, m Meta) (any, error) {
 	})
 }
 
+// CancelEmailChange voids a user's pending change of address. It is idempotent. Invariant: the emails that were sent
+// still count toward the user's limit, so the token's row stays.
+type CancelEmailChange struct {
+	User iam.ID `cbor:"1,keyasint"`
+}
+
+func (c *CancelEmailChange) event() Event { return Event{"email.change_canceled", c.User.String()} }
+
+// Validate implements Command.
+func (*CancelEmailChange) Validate() error { return nil }
+
+func (c *CancelEmailChange) apply(tx *store.Tx, _ Meta) (any, error) {
+	t, _ := tx.EmailToken(iam.ChangeEmail, c.User)
+	if t.Email == "" {
+		return nil, nil
+	}
+
+	t.Digest = slices.Clone(t.Digest)
+	t.Digest[0] ^= 0xff // no token is known to have this digest
+	t.Email, t.Unsent = "", iam.Delivery{}
+	tx.PutEmailToken(t)
+	return nil, nil
+}
+
 // dropRequestedEmail voids a pending change of address. Sessions are often ended because one was stolen, and the thief could otherwise still
 // take over the account through the new address.
 func dropRequestedEmail(tx *store.Tx, m Meta, user iam.ID) {

@@ -72,6 +72,10 @@ func genConfirmEmail(t *rapid.T, h *hints) Command {
 	return &ConfirmEmail{Digest: digest, User: user, Browser: one(t, "browser", []iam.ID{{}, id('w', 1), id('w', 2)})}
 }
 
+func genCancelEmailChange(t *rapid.T, h *hints) Command {
+	return &CancelEmailChange{User: h.latest(t, h.people, []iam.ID{ann, bob})}
+}
+
 func genRequestEmail(t *rapid.T, h *hints) Command {
 	c := &RequestEmail{
 		User:   h.latest(t, h.people, []iam.ID{ann, bob}),

@@ -30,17 +30,18 @@ const (
 
 	kindChangeSettings Kind = 23
 
-	kindTrimAudit       Kind = 50
-	kindSignAudit       Kind = 51
-	kindChangePassword  Kind = 30
-	kindSetPassword     Kind = 31
-	kindIssueEmailToken Kind = 32
-	kindResetPassword   Kind = 33
-	kindConfirmEmail    Kind = 34
-	kindRequestEmail    Kind = 35
-	kindChangeEmail     Kind = 36
-	kindRotateSecret    Kind = 40
-	kindRecordUse       Kind = 41
+	kindTrimAudit         Kind = 50
+	kindSignAudit         Kind = 51
+	kindChangePassword    Kind = 30
+	kindSetPassword       Kind = 31
+	kindIssueEmailToken   Kind = 32
+	kindResetPassword     Kind = 33
+	kindConfirmEmail      Kind = 34
+	kindRequestEmail      Kind = 35
+	kindChangeEmail       Kind = 36
+	kindCancelEmailChange Kind = 37
+	kindRotateSecret      Kind = 40
+	kindRecordUse         Kind = 41
 
 	kindLockDownUser   Kind = 60
 	kindLockDownClient Kind = 61

@@ -166,6 +166,19 @@ func TestChangeEmail(t *testing.T) {
 	m.refuse(&ChangeEmail{User: bob, Digest: digest(1), ByHolder: true}, iam.InvalidRequest)
 }
 
+func TestCancelEmailChange(t *testing.T) {
+	m := peopled(t)
+	for i := range iam.MaxTickets {
+		m.do(&RequestEmail{User: bob, Email: "typo@example.org", Digest: digest(i + 1)})
+		for range 2 {
+			m.do(&CancelEmailChange{User: bob})
+			m.refuse(&ChangeEmail{User: bob, Digest: digest(i + 1), ByHolder: true}, iam.InvalidRequest)
+		}
+	}
+
+	m.refuse(&RequestEmail{User: bob, Email: "new@example.org", Digest: digest(100)}, iam.RateLimitExceeded)
+}
+
 // TestMailboxIsNotFlooded: the bound holds in the state itself, so that it is one for all nodes.
 func TestMailboxIsNotFlooded(t *testing.T) {
 	m := peopled(t)

@@ -102,13 +102,14 @@ var registry = map[Kind]registration{
 	kindTrimAudit: command[TrimAudit](),
 	kindSignAudit: command[SignAudit](),
 
-	kindChangePassword:  command[ChangePassword]().revoking(),
-	kindSetPassword:     command[SetPassword]().revoking(),
-	kindIssueEmailToken: command[IssueEmailToken](),
-	kindResetPassword:   command[ResetPassword]().revoking(),
-	kindConfirmEmail:    command[ConfirmEmail]().revoking(),
-	kindRequestEmail:    command[RequestEmail](),
-	kindChangeEmail:     command[ChangeEmail]().revoking(),
+	kindChangePassword:    command[ChangePassword]().revoking(),
+	kindSetPassword:       command[SetPassword]().revoking(),
+	kindIssueEmailToken:   command[IssueEmailToken](),
+	kindResetPassword:     command[ResetPassword]().revoking(),
+	kindConfirmEmail:      command[ConfirmEmail]().revoking(),
+	kindRequestEmail:      command[RequestEmail](),
+	kindCancelEmailChange: command[CancelEmailChange]().since(12),
+	kindChangeEmail:       command[ChangeEmail]().revoking(),
 	// Without a grace period, the old secret must be invalid on all nodes before the response is sent. With one, that
 	// applies to an older secret for which there is no room.
 	kindRotateSecret: command[RotateSecret]().revoking(),

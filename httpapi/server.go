@@ -135,6 +135,7 @@ func New(c Config) *engine.Server {
 		return facts
 	}
 
+	c.ShowRefusal = (&pages.API{Site: c.Site}).ShowRefusal
 	server = engine.New(c.Config, c.routes())
 	return server
 }

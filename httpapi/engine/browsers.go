@@ -9,6 +9,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 	"github.com/keystone-auth/keystone/web/pages"
 )
@@ -45,68 +46,46 @@ const refusalPage = `<!doctype html>
 </main>
 `
 
-// refusalWords are the texts of a refusalPage.
-type refusalWords struct {
-	language, direction  string
-	title, text, restart string
-	original             string // the API's English message, if text is a generic translation
-}
-
 // showRefusal answers with a page in place of JSON.
-func (x *Exchange) showRefusal(p api.Problem) {
+func (x *Exchange) showRefusal(p api.Problem, refusal error) {
+	if x.canShowHostedPage() {
+		x.server.ShowRefusal(x, refusal)
+		return
+	}
+
+	original := p.Description + " "
+	for _, field := range p.Details {
+		original += field.Field + " " + field.Message + ". "
+	}
+
+	l, status := x.language(), x.HTTP.Response.StatusCode()
+	title, text := l.Explain(status)
+	if l.Tag == "en" && status != fasthttp.StatusNotFound { // the API's own message says more
+		text, original = original, ""
+	}
+
 	escape := html.EscapeString
-	status := x.HTTP.Response.StatusCode()
-	words := x.wordRefusal(status, p)
 	link := ""
 	if x.Route.Path != VerifyPath {
-		link = `<p><a id="error-restart" href="` + escape(x.PublicPath()) + `/">` + escape(words.restart) + "</a></p>\n"
+		link = `<p><a id="error-restart" href="` + escape(x.PublicPath()) + `/">` + escape(l.Problem.Restart) + "</a></p>\n"
 	}
 
 	x.HTTP.Response.Header.Set(fasthttp.HeaderContentSecurityPolicy, "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
 	x.HTTP.SetContentType("text/html; charset=utf-8")
-	x.HTTP.SetBody(fmt.Appendf(nil, refusalPage, escape(words.title), escape(words.text), link, status, p.Code, escape(p.RequestID),
-		words.language, escape(words.direction), escape(words.original)))
+	x.HTTP.SetBody(fmt.Appendf(nil, refusalPage, escape(title), escape(text), link, status, p.Code, escape(p.RequestID),
+		l.Tag, escape(l.Direction), escape(original)))
 }
 
-// wordRefusal translates the page that people get for a mistyped address. The other refusals of the API exist only in English.
-func (x *Exchange) wordRefusal(status int, p api.Problem) refusalWords {
-	english := refusalWords{
-		language:  "en",
-		direction: "ltr",
-		title:     refusalTitle(status),
-		text:      p.Description,
-		restart:   "Go to the start page",
-	}
-	for _, field := range p.Details {
-		english.text += " " + field.Field + " " + field.Message + "."
-	}
+// canShowHostedPage tells whether the browser can load the files of a hosted page, and this node can read its look.
+func (x *Exchange) canShowHostedPage() bool {
+	isOwnHost := x.Route.Path != VerifyPath && !x.isMutual() && iam.IsHostOf(string(x.HTTP.Host()), x.server.View.Settings().Provider())
+	isNodeWorking := x.HTTP.Response.StatusCode() < fasthttp.StatusInternalServerError
+	return x.server.ShowRefusal != nil && x.HTTP.IsGet() && isOwnHost && isNodeWorking
+}
 
-	if status != fasthttp.StatusNotFound {
-		return english
-	}
-
+// language returns the language in which the hosted pages would be shown.
+func (x *Exchange) language() *pages.Language {
 	chosen := hosted.ChosenLanguage(x.server.View.Settings(), x.Cookies())
 	accepted := string(x.HTTP.Request.Header.Peek(fasthttp.HeaderAcceptLanguage))
-	l := cmp.Or(x.server.Login.Languages, pages.Builtin()).Choose(x.Query("ui_locales"), chosen, accepted)
-	x.HTTP.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store") // or a proxy could show it to readers of another language
-	return refusalWords{
-		language:  l.Tag,
-		direction: l.Direction,
-		title:     l.Problem.NotFound,
-		text:      l.Faults.NotFound,
-		restart:   l.Problem.Restart,
-		original:  english.text + " ",
-	}
-}
-
-func refusalTitle(status int) string {
-	switch {
-	case status == fasthttp.StatusUnauthorized, status == fasthttp.StatusForbidden:
-		return "You can't open this page"
-	case status == fasthttp.StatusTooManyRequests:
-		return "Too many requests"
-	case status >= fasthttp.StatusInternalServerError:
-		return "Please try again"
-	}
-	return "This request can't be answered"
+	return cmp.Or(x.server.Login.Languages, pages.Builtin()).Choose(x.Query("ui_locales"), chosen, accepted)
 }

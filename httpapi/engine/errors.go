@@ -193,7 +193,7 @@ func (x *Exchange) Fail(err error) api.Problem {
 	}
 
 	if x.Route.Refuse == nil && x.api == "" && x.isNavigation() {
-		x.showRefusal(p)
+		x.showRefusal(p, refusal)
 	} else {
 		x.Encode(p)
 	}

@@ -59,6 +59,9 @@ type Config struct {
 	PendingSites func(after uint64) *api.PendingSites
 	// Diagnostics collects the input of a support bundle from all nodes. Nil: there are no nodes.
 	Diagnostics func(context.Context) []byte
+	// ShowRefusal writes the hosted error page for a browser that has opened an address without a page of its own. The
+	// status is already set. Nil: the browser gets a plain page.
+	ShowRefusal func(*Exchange, error)
 	// Connections limits the connections of the public API; see Bound.
 	Connections Connections
 	// BodyMemory is how many bytes of request bodies may be in memory at once. 0 means 64 MiB.

@@ -118,8 +118,7 @@ func (a *API) pageRequest(x *engine.Exchange) (*hosted.Request, error) {
 func parameters(text []byte) (url.Values, error) {
 	values, err := url.ParseQuery(string(text))
 	if err != nil {
-		return values, iam.Errorf(iam.InvalidRequest, "The link or form that brought you here is malformed. If you copied a link, check that it is complete. "+
-			"Otherwise, go back and try again.")
+		return values, hosted.ErrBrokenLink
 	}
 	return values, nil
 }
@@ -201,12 +200,22 @@ func writeCachedCopy(x *engine.Exchange, etag string) {
 // refuse answers a refused request of a browser with a page that says why.
 func (a *API) refuse(x *engine.Exchange, err error) {
 	x.Fail(x.Diagnosis().Fail(err)) // sets the status, the headers and the log's details
-	refusal, _ := engine.RefusalOf(err)
 	q, _ := requestHead(x)
 	if body, arrived := x.ArrivedBody(); arrived { // it may say where the person came from
 		q.Form, _ = parameters(body)
 	}
+	a.showProblem(x, q, err)
+}
 
+// ShowRefusal is for engine.Config.
+func (a *API) ShowRefusal(x *engine.Exchange, err error) {
+	q, _ := requestHead(x)
+	q.Path = (&url.URL{Path: string(x.HTTP.Path())}).EscapedPath() // an unknown path has no route
+	a.showProblem(x, q, err)
+}
+
+func (a *API) showProblem(x *engine.Exchange, q *hosted.Request, err error) {
+	refusal, _ := engine.RefusalOf(err)
 	status := x.HTTP.Response.StatusCode()
 	x.HTTP.Response.Header.Del(fasthttp.HeaderWWWAuthenticate) // or browsers would show their own password dialog
 	write(x, a.Site.Problem(q, status, refusal))

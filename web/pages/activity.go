@@ -22,6 +22,7 @@ var eventTexts = map[string]func(*texts) string{
 	"device_password.created":      func(t *texts) string { return t.DevicePasswords.WasCreated },
 	"device_password.resumed":      func(t *texts) string { return t.DevicePasswords.WasResumed },
 	"device_password.revoked":      func(t *texts) string { return t.DevicePasswords.WasRevoked },
+	"email.change_canceled":        func(t *texts) string { return t.NewAddress.Canceled },
 	"email.change_requested":       func(t *texts) string { return t.Activity.EmailAsked },
 	"email.changed":                func(t *texts) string { return t.Activity.EmailChanged },
 	"email.verified":               func(t *texts) string { return t.Activity.EmailConfirmed },

@@ -82,7 +82,7 @@ type Factors struct {
 	// SetUpEmail and SetUpSMS are where codes by e-mail and SMS are turned on; "" = not offered.
 	SetUpEmail, SetUpSMS string
 	SignIn               string // as in Passkeys: set if the login is too old or too weak for changes
-	Form                 Form   // sends remove-factor=ID, new-codes=1 or forget-device=ID
+	Form                 Form   // sends remove-factor=ID, rename-factor=ID and passkey-name, new-codes=1 or forget-device=ID
 	Devices              []KnownDevice
 	// PasswordSuffices says that the person has a password and no second factor of any kind.
 	PasswordSuffices bool
@@ -102,7 +102,7 @@ type OwnFactor struct {
 	ID          string
 	To          string    // address or phone number, or the name of an app, if it has one
 	SMS         bool      // To is a phone number
-	Since, Used time.Time // Used is zero if the factor was never used
+	Since, Used time.Time // Used is zero until a sign-in uses the factor
 }
 
 // groups is the secret in groups of four, which are easier to type.

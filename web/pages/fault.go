@@ -59,6 +59,8 @@ const (
 	NotFound            Code = "not_found"
 	NotSetUp            Code = "not_set_up"  // the cluster does not know its public address
 	BadRequest          Code = "bad_request" // an app sent what it should not
+	BrokenLink          Code = "broken_link" // its address can't be read
+	NotAllowed          Code = "not_allowed"
 	Internal            Code = "internal"
 )
 
@@ -246,7 +248,7 @@ func (t *texts) sentence(f Fault) string {
 		return t.DevicePasswords.Refused
 	case DevicePasswordNeedsFactor:
 		return t.DevicePasswords.NeedsFactor
-	case SSHKeyPrivate, SSHKeyCertificate, SSHKeyOptions, SSHKeySeveral, SSHKeyWeak, SSHKeyUnreadable, SSHKeyExists, SSHKeyName, SSHKeyNeedsSignIn:
+	case SSHKeyPrivate, SSHKeyCertificate, SSHKeyOptions, SSHKeySeveral, SSHKeyWeak, SSHKeyUnreadable, SSHKeyExists, SSHKeyName:
 		return t.SSH.fault(f)
 	case SetupLinkExpired:
 		return t.Setup.LinkExpired
@@ -258,14 +260,26 @@ func (t *texts) sentence(f Fault) string {
 		return s.Unavailable
 	case Busy:
 		return t.Busy.TryAgain
+	}
+	return t.problemSentence(f.Code)
+}
+
+// problemSentence continues sentence with the reasons for which a page can't be opened.
+func (t *texts) problemSentence(code Code) string {
+	s := &t.Faults
+	switch code {
 	case NotFound:
 		return s.NotFound
 	case NotSetUp:
 		return s.NotSetUp
 	case BadRequest:
 		return s.BadRequest
+	case BrokenLink:
+		return s.BrokenLink
+	case NotAllowed:
+		return s.NotAllowed
 	}
-	return t.providerSentence(f.Code)
+	return t.providerSentence(code)
 }
 
 // providerSentence continues sentence with the faults of other identity providers.

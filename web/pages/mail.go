@@ -24,7 +24,7 @@ type mailTexts struct {
 	PasskeyRemoved, AppRemoved, EmailCodesRemoved, PhoneRemoved, RecoveryRemoved Letter
 	ResetLinkCreated, OneTimeCodeCreated, LockedUntilUnlocked                    Letter
 	FactorRemovedByAdmin, FactorsReset, APIKeyByAdmin, DevicePasswordByAdmin     Letter
-	SSHKeyAdded, KeysLapsing, SignInAtProvider                                   Letter
+	SSHKeyAdded, KeysLapsing, SignInAtProvider, RecoveryUsed                     Letter
 }
 
 // Moment formats a time of day and its date, in UTC.

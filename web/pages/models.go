@@ -229,8 +229,9 @@ type Account struct {
 
 // NewAddress is an email address that the account gets once the person confirms it.
 type NewAddress struct {
-	Email string    // "" = none is waiting
-	Until time.Time // when its link expires
+	Email  string    // "" = none is waiting
+	Until  time.Time // when its link expires
+	Cancel Form      // sends cancel-address=1
 }
 
 // Browser is a browser in which a user is signed in.
@@ -260,6 +261,8 @@ type Passkeys struct {
 	UserAgent       string // of the browser, after which a new one is named
 	NoDomain        bool   // the address of this server is an IP address, for which browsers make no passkeys
 	Form            Form   // sends passkey=JSON and name, remove-passkey=ID, or rename-passkey=ID and passkey-name
+
+	StartWithin time.Duration // after that, the user signs in again before the device creates a passkey
 
 	AtCenter bool // this is a site, and new ones are made at its center
 }
@@ -301,6 +304,8 @@ const (
 	NewPassword    Change = "new_password"
 	ProfileChanged Change = "profile_changed"
 	EmailAsked     Change = "email_asked"
+	EmailCanceled  Change = "email_canceled"
+	FactorRenamed  Change = "factor_renamed"
 	CodesAdded     Change = "codes_added"
 
 	VerificationSent Change = "verification_sent"

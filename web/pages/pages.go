@@ -46,6 +46,8 @@ type Frame struct {
 
 	User string // the ID of the user who is signed in, which each form sends back in the field ShownTo; "" = nobody
 
+	Resumed bool // the user has signed in again for a form of this page, which is yet to be sent
+
 	Navigation  *Navigation // nil outside the account pages
 	App, Return string      // an app for which the person came here, and the address that leads back; "" = none
 

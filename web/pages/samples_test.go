@@ -628,7 +628,7 @@ var samples = []sample{
 			Profile:        "/account/profile",
 			Activity:       "/account/activity",
 			Data:           "/account/data",
-			NewAddress:     NewAddress{"lena@bücher.example", now.Add(24 * time.Hour)},
+			NewAddress:     NewAddress{"lena@bücher.example", now.Add(24 * time.Hour), sent},
 			Browsers: []Browser{
 				{"b1", "Mozilla/5.0 (X11; Linux x86_64; rv:146.0) Gecko/20100101 Firefox/146.0", "203.0.113.7", now, true},
 				{"b2", "Mozilla/5.0 (iPhone; CPU iPhone OS 18_7 like Mac OS X) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/26.1 Mobile/15E148 Safari/604.1", "2001:db8:85a3::8a2e:370:7334", now.Add(-42 * time.Minute), false},
@@ -664,7 +664,7 @@ var samples = []sample{
 				All:    []Identity{{services[0], true, false, "lena@northwind.example", now}, {Provider: services[1]}},
 			},
 		},
-		"attention console changed new-address browsers sign-out-everywhere password password-change passkeys passkey-unsupported name passkey-add factors known-devices factor-add factor-add-email factor-add-sms identities link-microsoft apps",
+		"attention console changed new-address new-address-cancel browsers sign-out-everywhere password password-change passkeys passkey-unsupported name passkey-add factors known-devices factor-add factor-add-email factor-add-sms identities link-microsoft apps",
 	},
 	{
 		"account-new",

@@ -15,7 +15,6 @@ const (
 	SSHKeyUnreadable  Code = "ssh_key_unreadable"
 	SSHKeyExists      Code = "ssh_key_exists"
 	SSHKeyName        Code = "ssh_key_name"
-	SSHKeyNeedsSignIn Code = "ssh_key_needs_sign_in"
 )
 
 // SSH lists somebody's SSH keys and certificates. It sends remove-key, revoke-certificate, or public_key and name.
@@ -55,7 +54,7 @@ type sshTexts struct {
 	New, NewExplain, PublicKey, PublicKeyHint, Name, NameHint, Add, Added, Full, Again                string
 	Certificates, CertificatesExplain, Until, Revoke, Revoked, Lets, RemoveUnknown                    string
 	ConsentTitle, ConsentCompare, ConsentPhishing, ConsentRevoke, Allowed, AllowedExplain, Denied     string
-	Private, Certificate, Options, Several, Weak, Short, Unreadable, Exists, WrongName, NeedsSignIn   string
+	Private, Certificate, Options, Several, Weak, Short, Unreadable, Exists, WrongName                string
 	KeyWasAdded, KeyWasRemoved, CertificateWasIssued, CertificateWasRevoked                           string
 }
 
@@ -74,7 +73,6 @@ func (t sshTexts) fault(f Fault) string {
 		SSHKeyUnreadable:  t.Unreadable,
 		SSHKeyExists:      t.Exists,
 		SSHKeyName:        t.WrongName,
-		SSHKeyNeedsSignIn: t.NeedsSignIn,
 	}[f.Code]
 }
 

@@ -22,7 +22,7 @@ type texts struct {
 	}
 	SignIn struct {
 		Title, Again, Username, Password, Remember, Submit, Forgot, NoAccount, Register string
-		Passkey                                                                         string
+		Passkey, Resumed                                                                string
 	}
 	Factor struct {
 		Title, Code, CodeHint, Submit, Lost, UseRecovery, Recovery, RecoveryHint, UseApp, Passkey string
@@ -88,7 +88,7 @@ type texts struct {
 		Everywhere, App, Provider string
 	}
 	Rename struct {
-		Open, Name, Done string
+		Open, Name, Done, AppDone string
 	}
 	WrongCodes struct {
 		Recovery, OneTime string
@@ -100,7 +100,7 @@ type texts struct {
 		Title, Explain string
 	}
 	NewAddress struct {
-		Waiting string
+		Waiting, Cancel, Canceled string
 	}
 	Secrets struct {
 		Copied, SentTwice, TooOld string
@@ -193,7 +193,7 @@ type texts struct {
 		NotFound, NotSetUp, BadRequest, Internal, Required, Taken, UsernameForm, EmailForm                 string
 		PasskeyRefused, PasskeyKnown, PasskeyFailed, FactorNeeded, UnknownDevice, WrongPassword, LastAdmin string
 		ProviderFailed, ProviderOutsider, IdentityTaken, IdentityNeeded, IdentityOutdated, PasskeyNeeded   string
-		WrongSentCode, MailboxReset, PhoneForm, PhoneCountry                                               string
+		WrongSentCode, MailboxReset, PhoneForm, PhoneCountry, BrokenLink, NotAllowed                       string
 	}
 	Site struct {
 		Account, SitePassword, OnlyHere, Profile, Passkeys, SetupCode, SetupCodeHint string

@@ -56,8 +56,8 @@ func TestEveryFileIsInTheMenu(t *testing.T) {
 	}
 }
 
-func TestEnglishAndGermanHaveEveryText(t *testing.T) {
-	for _, tag := range []string{"en", "de"} {
+func TestEveryLanguageHasEveryText(t *testing.T) {
+	for _, tag := range Builtin().Tags() {
 		for name, text := range textsOfFile(t, tag) {
 			if text == "" {
 				t.Errorf("%s.json lacks %s", tag, name)
@@ -66,14 +66,11 @@ func TestEnglishAndGermanHaveEveryText(t *testing.T) {
 	}
 }
 
-// TestTranslations lists the missing texts with -v.
 func TestTranslations(t *testing.T) {
 	english := textsOfFile(t, "en")
 	for _, tag := range Builtin().Tags()[1:] {
 		for name, text := range textsOfFile(t, tag) {
-			if text == "" {
-				t.Logf("%s.json lacks %s, which is shown in English", tag, name)
-			} else if fault := translationFault(tag, english[name], text); fault != "" {
+			if fault := translationFault(tag, english[name], text); text != "" && fault != "" {
 				t.Errorf("%s.json: %s %s: %q for %q", tag, name, fault, text, english[name])
 			}
 		}

@@ -37,7 +37,7 @@ for (const form of document.forms) {
 const { reload } = document.body.dataset;
 const showsSecret = document.body.hasAttribute("data-secret");
 const address = new URL(reload ?? location.href, location.href);
-const notices = ["changed", "not_mailed", "outcome", ...(showsSecret ? [] : ["shown_once"])];
+const notices = ["changed", "not_mailed", "outcome", "resumed", ...(showsSecret ? [] : ["shown_once"])];
 for (const notice of notices.filter((name) => address.searchParams.has(name))) {
 	address.searchParams.delete(notice);
 }
@@ -45,9 +45,11 @@ if (reload || address.href !== location.href) {
 	history.replaceState(null, "", address);
 }
 
-// The back/forward cache would bring a page back as it was left, with a new key, or with a password that was typed into it.
+// The back/forward cache would bring a page back as it was left: with a new key, with a password that was typed into it, or with
+// the account of somebody who has signed out since.
+const isAccountPage = document.querySelector("body > nav") !== null;
 const secretFields = document.querySelectorAll("input[type=password], #code, #setup_code, input[name=passkey]");
-if (showsSecret || secretFields.length > 0) {
+if (showsSecret || isAccountPage || secretFields.length > 0) {
 	addEventListener("pagehide", ({ persisted }) => {
 		secretFields.forEach((field) => (field.value = ""));
 		if (persisted) {
@@ -150,32 +152,71 @@ try {
 	// Storage is turned off, so only the cookies say that the computer is shared.
 }
 
-// Another language loads the page again. The tab keeps the entries until then, except passwords and pasted keys.
-function keepEntries(key) {
-	const fields = [...document.querySelectorAll("main :is(input:not([type=hidden], [hidden]), select)")].filter((field) => !isPassword(field));
-	const nameOf = (field) => `${location.pathname} ${field.id || field.value}`;
-	const property = (field) => (field.type === "checkbox" ? "checked" : "value");
+// Another language loads the page again, and so does a sign-in that a form needs. The tab keeps the entries until then,
+// except passwords, pasted keys and the confirmation of a deletion.
+const entryFields = [...document.querySelectorAll("main :is(input:not([type=hidden], [hidden], #confirm), select)")].filter((field) => !isPassword(field));
+const entryProperty = (field) => (field.type === "checkbox" ? "checked" : "value");
+const entryOf = (field) => field[entryProperty(field)];
+const shownTo = document.querySelector("[name=shown_to]")?.value;
+const nameOf = (control) => `${shownTo} ${location.pathname} ${control.id || `${control.name} ${control.value}`}`;
 
-	// A field that nobody has edited must show what is stored by then. After a refusal, any field may be an edited one.
-	const shown = new Map(document.getElementById("fault") ? [] : fields.map((field) => [field, field[property(field)]]));
-	document.querySelector(".languages form")?.addEventListener("submit", () => {
-		const edited = fields.filter((field) => field[property(field)] !== shown.get(field));
-		sessionStorage.setItem(key, JSON.stringify(Object.fromEntries(edited.map((field) => [nameOf(field), field[property(field)]]))));
-		edited.forEach((field) => unsentFields.delete(field));
-	});
+// A field that nobody has edited must show what is stored by then. After a refusal, any field may be an edited one.
+const shownEntries = new Map(document.getElementById("fault") ? [] : entryFields.map((field) => [field, entryOf(field)]));
 
+function keepEntries(key, fields, more) {
+	const edited = fields.filter((field) => entryOf(field) !== shownEntries.get(field));
+	sessionStorage.setItem(key, JSON.stringify({ ...Object.fromEntries(edited.map((field) => [nameOf(field), entryOf(field)])), ...more }));
+	edited.forEach((field) => unsentFields.delete(field));
+}
+
+function takeEntries(key) {
 	const kept = JSON.parse(sessionStorage.getItem(key)) ?? {};
 	sessionStorage.removeItem(key);
-	for (const field of fields.filter((candidate) => nameOf(candidate) in kept)) {
-		field[property(field)] = kept[nameOf(field)];
+	return kept;
+}
+
+function restoreEntries(kept) {
+	for (const field of entryFields.filter((candidate) => nameOf(candidate) in kept)) {
+		field[entryProperty(field)] = kept[nameOf(field)];
 		field.dispatchEvent(new Event("change"));
 	}
 }
 
+function keepEntriesForLanguage(key) {
+	document.querySelector(".languages form")?.addEventListener("submit", () => keepEntries(key, entryFields));
+	restoreEntries(takeEntries(key));
+}
+
+// After the sign-in, the form is shown as it was sent, so that one press of its button finishes the job.
+function keepEntriesForSignIn(key) {
+	const buttons = [...document.querySelectorAll("main form[method=post] button:not([type=button])")];
+	addEventListener("submit", ({ target: form, submitter }) => {
+		const button = submitter ?? buttons.find((candidate) => candidate.form === form);
+		if (buttons.includes(button)) {
+			keepEntries(key, entryFields.filter((field) => field.form === form), { button: nameOf(button) });
+		}
+	});
+
+	const kept = takeEntries(key);
+	const notice = document.getElementById("resumed");
+	const button = buttons.find((candidate) => nameOf(candidate) === kept.button);
+	if (!notice || !button) {
+		return;
+	}
+
+	restoreEntries(kept);
+	button.closest("details")?.setAttribute("open", "");
+	(button.closest("ul") ?? button.form).before(notice);
+	addEventListener("load", () => button.focus()); // a passkey's form is hidden until its script has run
+}
+
 try {
-	keepEntries("keystone-entries");
+	keepEntriesForLanguage("keystone-entries");
+	if (isAccountPage) {
+		keepEntriesForSignIn("keystone-unsent");
+	}
 } catch {
-	// Storage is turned off, so the other language begins with an empty form.
+	// Storage is turned off, so the next page begins with an empty form.
 }
 
 // copyText tells whether it succeeded. If not, the element stays selected, so that people can copy it themselves.

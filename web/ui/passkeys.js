@@ -45,7 +45,15 @@ function forThisComputer(options) {
 	return { ...options, authenticatorSelection, hints: ["security-key", "hybrid"] };
 }
 
+const loadedAt = Date.now();
+
 async function ask(button, mediation) {
+	if (Date.now() - loadedAt > Number(button.dataset.startWithin)) { // Keystone would refuse the new passkey
+		button.form.elements["passkey-error"].value = "SignInFirst";
+		button.form.requestSubmit();
+		return;
+	}
+
 	pending?.abort();
 	pending = new AbortController();
 	const { signal } = pending;

@@ -55,10 +55,13 @@ func (s *Service) MayChangeFactors(ctx context.Context, o Owner) error {
 // freshOwner is how long a login lets somebody change how the account is protected.
 const freshOwner = 10 * time.Minute
 
+// FreshFor returns how much longer the owner's login is recent enough for JustLoggedIn. It is negative afterwards.
+func (s *Service) FreshFor(o Owner) time.Duration { return freshOwner - s.Login.Now().Sub(o.LoggedIn) }
+
 // JustLoggedIn returns an error if the owner's login is too old or too weak. It guards actions that cannot be undone,
 // or that would do the most harm in the wrong hands. A session that was left open or stolen must not be enough.
 func (s *Service) JustLoggedIn(ctx context.Context, o Owner) error {
-	if s.Login.Now().Sub(o.LoggedIn) > freshOwner {
+	if s.FreshFor(o) < 0 {
 		return iam.Errorf(iam.InsufficientLogin, "For this action, your login must be at most %d minutes old: log in again.", int(freshOwner.Minutes()))
 	}
 

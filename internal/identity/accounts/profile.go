@@ -132,6 +132,12 @@ func (s *Service) askForAddress(ctx context.Context, origin fsm.Origin, u iam.Us
 	return res.Index, nil
 }
 
+// CancelNewAddress voids the link that was sent to the owner's new address. It returns the log index.
+func (s *Service) CancelNewAddress(ctx context.Context, o Owner) (uint64, error) {
+	res, err := s.State.Propose(ctx, o.Origin, &fsm.CancelEmailChange{User: o.ID})
+	return res.Index, err
+}
+
 // reauthenticate requires more proof than a token. If the email address receives sign-in codes, it is a second factor,
 // and a password is not enough to change it.
 func (s *Service) reauthenticate(ctx context.Context, origin fsm.Origin, u iam.User, p Proven) error {

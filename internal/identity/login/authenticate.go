@@ -257,7 +257,15 @@ func (s *Service) verifyAndOpen(ctx context.Context, a Attempt, guess Guess) (ia
 	}
 
 	a.Origin.Diagnosis.About(user.ID)
-	return user.ID, proofs, a.Open(ctx, user.ID, proofs)
+	if err := a.Open(ctx, user.ID, proofs); err != nil {
+		return user.ID, proofs, err
+	}
+
+	if proofs[len(proofs)-1].Method == fsm.ByRecovery {
+		w := s.Letters().To(a.Origin, user)
+		w.AlertWithOwnAdvice(w.Mail.RecoveryUsed, "time", w.Moment(s.Now().Std()))
+	}
+	return user.ID, proofs, nil
 }
 
 // verifyFirstFactor verifies the password, or the evidence that an earlier step of this sign-in has verified it.

@@ -61,7 +61,7 @@ const eventTypes = `
 	console.opened
 	device.allowed device.denied device.forgotten device.remembered
 	device_password.created device_password.resumed device_password.revoked
-	email.change_requested email.changed email.verification_requested email.verified
+	email.change_canceled email.change_requested email.changed email.verification_requested email.verified
 	factor.added factor.code_sent factor.removed factor.renamed factor.reset factor.secrets_read
 	factor.setup_code_created factor.setup_code_revoked factor.sync_changed
 	finding.began finding.ended

@@ -60,6 +60,10 @@ func (a *App) home(w http.ResponseWriter, r *http.Request) {
 
 // loggedIn opens a session for the user whom Keystone has redirected back.
 func (a *App) loggedIn(w http.ResponseWriter, r *http.Request) {
+	if a.beginAgain(w, r) {
+		return
+	}
+
 	token, idToken, err := a.callback(r)
 	if err != nil {
 		a.show(w, r, http.StatusBadRequest, a.session(r), err)

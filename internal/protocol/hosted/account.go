@@ -16,6 +16,8 @@ const (
 	fieldEverywhere = "everywhere"
 	fieldVerify     = "verify"  // asks for a link that verifies the address
 	fieldChanged    = "changed" // in the address: what was just done
+
+	fieldCancelAddress = "cancel-address" // cancels the change of the email address
 )
 
 // Account shows people where they are signed in and which applications have access, and lets them end either.
@@ -141,7 +143,12 @@ func (s *Site) changeAccount(ctx context.Context, q *Request, b *iam.Browser) (*
 	case q.Form.Has(fieldRemovePasskey):
 		return s.removePasskey(ctx, q, b)
 	case q.Form.Has(fieldRenamePasskey):
-		return s.renamePasskey(ctx, q, b)
+		return s.renameFactor(ctx, q, b, fieldRenamePasskey, pages.PasskeyRenamed)
+	case q.Form.Has(fieldRenameFactor):
+		return s.renameFactor(ctx, q, b, fieldRenameFactor, pages.FactorRenamed)
+	case q.Form.Has(fieldCancelAddress):
+		index, err := s.Accounts.CancelNewAddress(ctx, q.owner(b))
+		return changed(pages.EmailCanceled, index), err
 	case q.Form.Has(fieldRemoveFactor):
 		return s.removeFactor(ctx, q, b)
 	case q.Form.Has(fieldNewCodes):

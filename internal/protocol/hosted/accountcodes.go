@@ -40,9 +40,6 @@ func (s *Site) Codes(ctx context.Context, q *Request, b *iam.Browser) (*Reply, e
 }
 
 func (s *Site) refusedCodes(ctx context.Context, q *Request, b *iam.Browser, err error) (*Reply, error) {
-	if iam.CodeOf(err) == iam.InsufficientLogin {
-		return s.refusedFactor(ctx, q, b, err)
-	}
 	faults := sentFaults(err, s.Now())
 	if faults == nil {
 		return nil, err
@@ -52,7 +49,7 @@ func (s *Site) refusedCodes(ctx context.Context, q *Request, b *iam.Browser, err
 
 func (s *Site) showCodesForm(ctx context.Context, q *Request, b *iam.Browser, faults []pages.Fault) (*Reply, error) {
 	if err := s.Accounts.MayChangeFactors(ctx, q.owner(b)); err != nil {
-		return redirect(signInAgain()), nil
+		return nil, err
 	}
 
 	page, err := s.codesPage(ctx, q, pages.Form{Action: PathCodes}, b.UserID, faults)

@@ -82,11 +82,9 @@ func passwordFaults(err error, now iam.Time) []pages.Fault {
 }
 
 // Data lets people download what is stored about them, and delete their account.
-func (s *Site) Data(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
+func (s *Site) Data(ctx context.Context, q *Request, b *iam.Browser) (_ *Reply, err error) {
 	page := pages.Data{Form: pages.Form{Action: PathData}, Back: PathProfile, MayLeave: s.Accounts.MayLeave()}
-	switch err := s.Accounts.JustLoggedIn(ctx, q.owner(b)); {
-	case iam.CodeOf(err) == iam.InsufficientLogin:
-		page.SignIn = signInAgainFor(PathData)
+	switch page.SignIn, err = s.signInLink(ctx, q, b, q.isPost()); {
 	case err != nil:
 		return nil, err
 	case q.isPost() && q.Form.Has(fieldDownload):

@@ -13,6 +13,7 @@ import (
 // The fields of the forms about second factors on the account page.
 const (
 	fieldRemoveFactor = "remove-factor" // the id of the factor
+	fieldRenameFactor = "rename-factor" // likewise; its new name is in fieldPasskeyName
 	fieldNewCodes     = "new-codes"     // asks for new recovery codes
 	fieldForgetDevice = "forget-device" // the id of a known device
 )
@@ -104,17 +105,11 @@ func (s *Site) factors(ctx context.Context, q *Request, b *iam.Browser, user iam
 	}
 
 	err = s.Accounts.MayChangeFactors(ctx, q.owner(b))
-	if iam.CodeOf(err) == iam.InsufficientLogin && err != nil {
-		p.SignIn, err = signInAgain(), nil
+	if needsSignInAgain(err) {
+		p.SignIn, err = signInAgainFor(PathAccount+"#factors"), nil
 	}
 	return p, err
 }
-
-// signInAgain returns the address of the page on which a signed-in user authenticates again.
-func signInAgain() string { return signInAgainFor("") }
-
-// signInAgainFor is signInAgain for another page than the account page, to which the user then returns.
-func signInAgainFor(path string) string { return with(PathLogin, fieldAgain, "1", fieldNext, path) }
 
 // App sets up an authenticator app for somebody who is signed in.
 func (s *Site) App(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
@@ -249,15 +244,13 @@ func (s *Site) forgetDevice(ctx context.Context, q *Request, b *iam.Browser) (*R
 	return changed(pages.DeviceForgotten, index), err
 }
 
-// refusedFactor says why a factor was not changed, or leads to where the person can sign in again.
+// refusedFactor says why a factor was not changed.
 func (s *Site) refusedFactor(ctx context.Context, q *Request, b *iam.Browser, err error) (*Reply, error) {
 	if faults := stampFaults(err); faults != nil {
 		return s.account(ctx, q, b, faults)
 	}
 
 	switch iam.CodeOf(err) {
-	case iam.InsufficientLogin:
-		return redirect(signInAgain()), nil
 	case iam.NotFound:
 		return redirect(PathAccount), nil
 	case iam.Conflict:

@@ -18,7 +18,7 @@ const PathAPIKeys = "/account/api-keys"
 const fieldRevokeKey = "revoke-key"
 
 // APIKeys lists somebody's API keys, and makes or revokes one.
-func (s *Site) APIKeys(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
+func (s *Site) APIKeys(ctx context.Context, q *Request, b *iam.Browser) (_ *Reply, err error) {
 	reply := new(Reply)
 	page := pages.APIKeys{
 		Form: stampForm(pages.Form{Action: PathAPIKeys}, s.Now()),
@@ -33,12 +33,11 @@ func (s *Site) APIKeys(ctx context.Context, q *Request, b *iam.Browser) (*Reply,
 		page.Revoked, reply.Index = true, index
 	}
 
-	switch err := s.Accounts.MayChangeFactors(ctx, q.owner(b)); {
-	case iam.CodeOf(err) == iam.InsufficientLogin:
-		page.SignIn = signInAgainFor(PathAPIKeys)
-	case err != nil:
+	creates := q.isPost() && !page.Revoked
+	if page.SignIn, err = s.signInLink(ctx, q, b, creates); err != nil {
 		return nil, err
-	case q.isPost() && !page.Revoked:
+	}
+	if creates {
 		if reply.Index, err = s.createAPIKey(ctx, q, b, &page); err != nil {
 			return nil, err
 		}

@@ -41,16 +41,15 @@ func (s *Site) sitesPathFor(u iam.User) (path string) {
 }
 
 // Sites lists a user's sites, and lets the user choose a password for them.
-func (s *Site) Sites(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
+func (s *Site) Sites(ctx context.Context, q *Request, b *iam.Browser) (_ *Reply, err error) {
 	reply := new(Reply)
 	page := pages.Sites{
 		Form:  pages.Form{Action: PathSites},
 		Rules: s.passwordRules(),
 		Back:  PathAccount,
 	}
-	switch err := s.Accounts.MayChangeFactors(ctx, q.owner(b)); {
-	case iam.CodeOf(err) == iam.InsufficientLogin:
-		page.SignIn = signInAgainFor(PathSites)
+
+	switch page.SignIn, err = s.signInLink(ctx, q, b, q.isPost()); {
 	case err != nil:
 		return nil, err
 	case q.isPost():

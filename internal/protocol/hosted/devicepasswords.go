@@ -64,7 +64,7 @@ func (s *Site) groupOpensWiFi(groups []iam.ID) (opens bool, err error) {
 }
 
 // DevicePasswords lists somebody's device passwords, and creates or revokes one. It also serves the page for Wi-Fi.
-func (s *Site) DevicePasswords(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
+func (s *Site) DevicePasswords(ctx context.Context, q *Request, b *iam.Browser) (_ *Reply, err error) {
 	reply := new(Reply)
 	page := pages.DevicePasswords{
 		Form: stampForm(pages.Form{Action: PathDevicePasswords}, s.Now()),
@@ -85,12 +85,11 @@ func (s *Site) DevicePasswords(ctx context.Context, q *Request, b *iam.Browser) 
 		page.Revoked, reply.Index = true, index
 	}
 
-	switch err := s.Accounts.MayChangeFactors(ctx, q.owner(b)); {
-	case iam.CodeOf(err) == iam.InsufficientLogin:
-		page.SignIn = signInAgainFor(page.Form.Action)
-	case err != nil:
+	creates := q.isPost() && !page.Revoked
+	if page.SignIn, err = s.signInLink(ctx, q, b, creates); err != nil {
 		return nil, err
-	case q.isPost() && !page.Revoked:
+	}
+	if creates {
 		if reply.Index, err = s.createDevicePassword(ctx, q, b, &page); err != nil {
 			return nil, err
 		}

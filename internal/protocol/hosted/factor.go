@@ -76,6 +76,9 @@ func (s *Site) Factor(ctx context.Context, q *Request) (*Reply, error) {
 		return redirect(PathAccount), nil // there is nothing to prove
 	}
 	if !q.isPost() {
+		if reply, err := s.skipProvenStep(ctx, q, r, hasRequest, b); reply != nil || err != nil {
+			return reply, err
+		}
 		return s.askCode(ctx, q, r, h, nil)
 	}
 

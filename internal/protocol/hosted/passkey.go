@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -24,6 +25,13 @@ const (
 	fieldRemovePasskey = "remove-passkey" // the id of the passkey
 	fieldRenamePasskey = "rename-passkey" // likewise
 	fieldPasskeyName   = "passkey-name"   // its new name
+)
+
+// passkeyCeremony is the time that somebody gets to create a passkey. If the sign-in would be too old by then, the
+// script sends signInFirst in fieldPasskeyError, so that the device creates no passkey that would be refused.
+const (
+	passkeyCeremony = 2 * time.Minute
+	signInFirst     = "SignInFirst"
 )
 
 // askedPasskey tells whether the pages' script sent the form after asking for a passkey, with or without success.
@@ -112,16 +120,21 @@ func (s *Site) passkeys(ctx context.Context, q *Request, b *iam.Browser) (pages.
 	}
 
 	options, err := s.Accounts.PasskeyOptions(ctx, q.owner(b), s.visit(q))
-	if iam.CodeOf(err) == iam.InsufficientLogin && err != nil {
-		p.SignIn, err = signInAgain(), nil
+	if needsSignInAgain(err) {
+		p.SignIn, err = signInAgainFor(PathAccount+"#passkeys"), nil
 	}
 
 	p.Options = string(options)
+	p.StartWithin = s.Accounts.FreshFor(q.owner(b)) - passkeyCeremony
 	return p, err
 }
 
 // addPasskey adds the passkey that the browser has created, or shows why that failed.
 func (s *Site) addPasskey(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
+	if q.Form.Get(fieldPasskeyError) == signInFirst {
+		return q.signInAndResume(), nil
+	}
+
 	answer := q.Form.Get(fieldPasskey)
 	if answer == "" {
 		code := pages.PasskeyFailed
@@ -139,8 +152,6 @@ func (s *Site) addPasskey(ctx context.Context, q *Request, b *iam.Browser) (*Rep
 	switch {
 	case err == nil:
 		return s.factorAdded(ctx, q, b, added, pages.PasskeyAdded)
-	case iam.CodeOf(err) == iam.InsufficientLogin: // the sign-in is too old by now
-		return redirect(signInAgain()), nil
 	case s.hasPasskey(b.UserID, answer):
 		return s.factorSentTwice(ctx, q, b)
 	}
@@ -167,8 +178,9 @@ func aboveForm(faults []pages.Fault) []pages.Fault {
 	return faults
 }
 
-func (s *Site) renamePasskey(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
-	id, err := iam.ParseID(q.Form.Get(fieldRenamePasskey))
+// renameFactor renames the passkey or the authenticator app whose id is in the field.
+func (s *Site) renameFactor(ctx context.Context, q *Request, b *iam.Browser, field string, done pages.Change) (*Reply, error) {
+	id, err := iam.ParseID(q.Form.Get(field))
 	if err != nil {
 		return redirect(PathAccount), nil
 	}
@@ -188,7 +200,7 @@ func (s *Site) renamePasskey(ctx context.Context, q *Request, b *iam.Browser) (*
 	if err != nil {
 		return s.refusedFactor(ctx, q, b, err)
 	}
-	return changed(pages.PasskeyRenamed, index), nil
+	return changed(done, index), nil
 }
 
 func (s *Site) removePasskey(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {

@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 
@@ -17,6 +18,10 @@ const (
 	reasonOtherUser   iam.Code = "other_user"
 )
 
+// ErrBrokenLink refuses an address or a form whose parameters can't be read.
+var ErrBrokenLink = iam.Errorf(iam.InvalidRequest, "The link or form that brought you here is malformed. If you copied a link, check that it is complete. "+
+	"Otherwise, go back and try again.")
+
 // Problem is the page for an error that has no place in a form. status is the HTTP status code.
 func (s *Site) Problem(q *Request, status int, err error) *Reply {
 	if reply, _ := s.showOutcome(q); reply != nil { // the form's own outcome says more
@@ -28,6 +33,9 @@ func (s *Site) Problem(q *Request, status int, err error) *Reply {
 	var refusal *iam.Error
 	if errors.As(err, &refusal) && refusal.Code != iam.InternalError {
 		p.Code, p.Text = string(refusal.Code), refusal.Message
+	}
+	if errors.Is(err, ErrBrokenLink) {
+		p.Reason = pages.BrokenLink
 	}
 	if errors.Is(err, iam.ErrNoPublicURL) {
 		p.Reason = pages.NotSetUp
@@ -56,7 +64,7 @@ func (s *Site) Problem(q *Request, status int, err error) *Reply {
 	case iam.RateLimitExceeded:
 		p.Reason = pages.TooManyTries
 	case iam.InvalidRequest, iam.UnauthorizedClient:
-		p.Reason = pages.BadRequest
+		p.Reason = cmp.Or(p.Reason, pages.BadRequest)
 	}
 
 	if p.Restart == "" && p.Reason != pages.NotSetUp {

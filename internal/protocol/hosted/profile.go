@@ -54,7 +54,7 @@ func (s *Site) Profile(ctx context.Context, q *Request, b *iam.Browser) (*Reply,
 		done = pages.EmailAsked
 	}
 	if done == pages.EmailAsked && p.SignIn != "" {
-		return redirect(p.SignIn), nil
+		return q.signInAndResume(), nil
 	}
 
 	index, err := s.changeProfile(ctx, q, b, user, wanted)
@@ -135,7 +135,7 @@ func profileFaults(err error, q *Request, now iam.Time) []pages.Fault {
 func (s *Site) newAddress(user iam.ID) (waiting pages.NewAddress, err error) {
 	err = s.State.Read(func(r *store.Reader) error {
 		if link, sent := r.EmailToken(iam.ChangeEmail, user); sent && link.ExpiresAt > s.Now() {
-			waiting = pages.NewAddress{Email: link.Email, Until: link.ExpiresAt.Std()}
+			waiting = pages.NewAddress{Email: link.Email, Until: link.ExpiresAt.Std(), Cancel: pages.Form{Action: PathAccount}}
 		}
 		return nil
 	})

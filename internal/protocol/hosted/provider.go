@@ -64,7 +64,7 @@ func (s *Site) Leave(ctx context.Context, q *Request) (*Reply, error) {
 	fresh := needsFreshTrip(r, b)
 	if q.Form.Has(fieldLink) {
 		if b == nil || s.Accounts.MayChangeFactors(ctx, q.owner(b)) != nil {
-			return redirect(signInAgain()), nil
+			return signInAgainToLink(), nil
 		}
 		away.Link, fresh = b.UserID, false
 	}
@@ -203,12 +203,17 @@ func (s *Site) link(ctx context.Context, q *Request, p iam.Provider, i federatio
 	index, err := s.Accounts.LinkIdentity(ctx, q.owner(b), p, i.Subject, i.Account())
 	switch iam.CodeOf(err) {
 	case iam.InsufficientLogin:
-		return redirect(signInAgain()), nil
+		return signInAgainToLink(), nil
 	case iam.Conflict:
 		q.Path = PathAccount
 		return s.account(ctx, q, b, []pages.Fault{{Code: pages.IdentityTaken}})
 	}
 	return changed(pages.IdentityLinked, index), err
+}
+
+// signInAgainToLink is signInAndResume for linking an identity, which happens outside the account pages.
+func signInAgainToLink() *Reply {
+	return redirect(signInAgainFor(with(PathAccount, fieldResumed, "1")))
 }
 
 // unlink removes an identity from the account of the person who is signed in.
@@ -220,8 +225,6 @@ func (s *Site) unlink(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 
 	index, err := s.Accounts.UnlinkIdentity(ctx, q.owner(b), p)
 	switch iam.CodeOf(err) {
-	case iam.InsufficientLogin:
-		return redirect(signInAgain()), nil
 	case iam.NotFound:
 		return redirect(PathAccount), nil
 	case iam.Conflict:

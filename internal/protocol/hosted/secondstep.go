@@ -60,6 +60,9 @@ func (s *Site) leaveSecondStep(ctx context.Context, q *Request, b *iam.Browser, 
 	if b != nil && b.UserID == user {
 		return redirect(q.onward(PathLogin)), nil
 	}
+	if b != nil && user.IsZero() && !q.isPost() { // the step has expired, so its user is unknown
+		return redirect(q.detour(PathLogin)), nil
+	}
 
 	r, hasRequest, err := s.openRequest(q)
 	if err != nil {
@@ -70,4 +73,21 @@ func (s *Site) leaveSecondStep(ctx context.Context, q *Request, b *iam.Browser, 
 	q.replace(fieldPassed, "")
 	expired := []pages.Fault{{Code: pages.SessionExpired}}
 	return s.askPassword(ctx, q, r, hasRequest, b, signin.Credentials{Username: r.Name}, expired)
+}
+
+// skipProvenStep leads on somebody who was asked for a second factor while signed in, and has returned with the Back
+// button after proving it. It returns nil if the factor is still needed.
+func (s *Site) skipProvenStep(ctx context.Context, q *Request, r signin.Request, hasRequest bool, b *iam.Browser) (*Reply, error) {
+	if q.value(fieldPassed) != "" || b.ACR == iam.ACRPassword {
+		return nil, nil
+	}
+	if !hasRequest {
+		return redirect(s.next(q)), nil
+	}
+
+	p, err := s.SignIn.Go(ctx, r, b)
+	if err != nil || p.Step == signin.Prove { // such as for a passkey
+		return nil, err
+	}
+	return s.sendToStep(ctx, q, new(Reply), p)
 }

@@ -2,6 +2,7 @@ package hosted
 
 import (
 	"context"
+	"crypto/rand"
 	"net/http"
 	"net/url"
 	"slices"
@@ -26,6 +27,11 @@ func (s *Site) Serve(ctx context.Context, h Handler, q *Request) (*Reply, error)
 
 	if reply.shown != nil && !q.keepsCookies && len(reply.Cookies) == 0 { // the page's form will tell whether it keeps them
 		s.set(reply, cookieSeen, "1", 0)
+	}
+
+	// Chromium drops the account pages from its back/forward cache when a cookie changes, but not when one is deleted.
+	if slices.Contains(reply.Cookies, s.ownCookie(cookieBrowser, "", 0)) && !reply.ClearCookies {
+		s.set(reply, cookieSeen, rand.Text(), 0)
 	}
 	return s.redirectAfterForm(q, reply)
 }

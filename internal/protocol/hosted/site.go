@@ -204,6 +204,7 @@ func (s *Site) show(q *Request, r *Reply, status int, p pages.Page) (*Reply, err
 	}
 	if !q.user.IsZero() {
 		frame.User = q.user.String()
+		frame.Resumed = q.Query.Has(fieldResumed)
 	}
 	if isShownOnce(p) {
 		frame.Languages = nil
@@ -322,7 +323,12 @@ func (s *Site) SignedIn(h func(context.Context, *Request, *iam.Browser) (*Reply,
 				return nil, err
 			}
 		}
-		return h(ctx, q, b)
+
+		reply, err := h(ctx, q, b)
+		if needsSignInAgain(err) {
+			return q.signInAndResume(), nil
+		}
+		return reply, err
 	})
 }
 

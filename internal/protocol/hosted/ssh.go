@@ -66,10 +66,7 @@ func (s *Site) SSH(ctx context.Context, q *Request, b *iam.Browser) (_ *Reply, e
 		return nil, err
 	}
 
-	switch err := s.Accounts.MayChangeFactors(ctx, q.owner(b)); {
-	case iam.CodeOf(err) == iam.InsufficientLogin:
-		page.SignIn = signInAgainFor(PathSSH)
-	case err != nil:
+	if page.SignIn, err = s.signInLink(ctx, q, b, false); err != nil {
 		return nil, err
 	}
 
@@ -101,8 +98,6 @@ func (s *Site) addSSHKey(ctx context.Context, q *Request, b *iam.Browser, page *
 
 	fault := pages.Fault{Field: fieldPublicKey}
 	switch code := iam.CodeOf(err); {
-	case code == iam.InsufficientLogin:
-		fault = pages.Fault{Code: pages.SSHKeyNeedsSignIn}
 	case code == iam.Conflict: // the page says that the list is full
 		return 0, nil
 	case code != iam.ValidationError:

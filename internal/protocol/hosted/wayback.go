@@ -103,11 +103,14 @@ func (s *Site) next(q *Request) string {
 	if err != nil || u.IsAbs() || u.Host != "" || !followsSignIn(u.Path) {
 		return PathAccount
 	}
+	if u.Fragment != "" {
+		return u.RequestURI() + "#" + u.EscapedFragment()
+	}
 	return u.RequestURI()
 }
 
 func followsSignIn(path string) bool {
-	return strings.HasPrefix(path+"/", PathConsole+"/") || strings.HasPrefix(path, PathAccount+"/") || path == PathVerify
+	return strings.HasPrefix(path+"/", PathConsole+"/") || strings.HasPrefix(path+"/", PathAccount+"/") || path == PathVerify
 }
 
 // rememberWayBack is for somebody who leaves the sign-in for a detour: their mailbox, an identity provider or their account.

@@ -4,7 +4,7 @@
 
 import { checkWidth, conclude, expect, launch, phone, photograph, report } from "./browser.js";
 import { create, password } from "./cluster.js";
-import { openDevice } from "./device.js";
+import { appCode, openDevice } from "./device.js";
 import { serve } from "./serve.js";
 
 const browser = await launch();
@@ -68,6 +68,86 @@ async function administratorOf(organization) {
 	await admin("PATCH", `organizations/${organization}`, { admins: [tab.account.username] });
 	return tab;
 }
+
+// demandSignIn adds a second factor in another browser, after which the tab's sign-in is too weak for changes. That has the
+// same effect as a sign-in that is too old. It returns a function that passes the sign-in.
+async function demandSignIn({ account, send }) {
+	const other = await openTab();
+	expect("the other browser is signed in", await other.signsIn(account), true);
+	await other.open("/account/authenticator-app");
+	await other.setUpApp(account);
+	return async () => {
+		await send({ password });
+		await send({ code: appCode(account.app, 1) });
+	};
+}
+
+const continuesAfterSignIn = {
+	async "add a passkey on a page that was left open"() {
+		const { page, open, send, storedPasskey } = await signedIn("slow");
+		await open("/account");
+		await page.evaluate(() => {
+			const later = Date.now() + 9 * 60_000;
+			Date.now = () => later;
+		});
+		await send({ name: "Blue key" });
+		expect("the device's passkey before the sign-in", await storedPasskey(), undefined);
+		await send({ password });
+
+		await page.locator("#resumed + #passkey-new #passkey-add:focus").waitFor();
+		await checkWidth(page, "resumed");
+		await photograph(page, "resumed");
+		await send({});
+		await page.locator("#recovery-codes").waitFor();
+		await open("/account");
+		await page.getByText("Blue key", { exact: true }).waitFor();
+	},
+
+	async "finish an authenticator app after a sign-in, and tell it from the first"() {
+		const tab = await signedIn("twice");
+		const { page, open, send } = tab;
+		await open("/account/authenticator-app");
+		const scanned = await page.textContent("#secret");
+		const signInAgain = await demandSignIn(tab);
+		await send({ code: appCode(scanned) });
+		await signInAgain();
+		await page.locator("#resumed").waitFor();
+		await send({ code: appCode(scanned) });
+
+		const apps = page.locator("li:has([name=rename-factor])");
+		expect("the apps", (await apps.locator("strong").allTextContents()).join(), "Authenticator app 1,Authenticator app 2");
+		expect("apps that are called unused", await apps.getByText("Never used").count(), 0);
+		await apps.last().locator("[data-asks=rename-factor]").click();
+		await apps.last().locator("[name=passkey-name]").fill("Tablet");
+		await checkWidth(page, "two apps");
+		await photograph(page, "two apps");
+		await send({});
+		await page.getByText("Authenticator app · Tablet").waitFor();
+	},
+
+	async "create an API key after a sign-in"() {
+		const tab = await signedIn("interrupted");
+		const { page, open, send } = tab;
+		await open("/account/api-keys");
+		const signInAgain = await demandSignIn(tab);
+		await page.selectOption("#days", "7");
+		await send({ name: "Backup" });
+		await signInAgain();
+		await page.locator("#resumed").waitFor();
+		expect("the form", `${await page.inputValue("#name")} ${await page.inputValue("#days")}`, "Backup 7");
+		await send({});
+		await page.locator("#key-secret").waitFor();
+	},
+
+	async "follow the link to a sign-in, and return to the passkeys"() {
+		const tab = await signedIn("returning");
+		const signInAgain = await demandSignIn(tab);
+		await tab.open("/account");
+		await tab.submit("#passkey-login");
+		await signInAgain();
+		await tab.page.locator("#passkeys:target").waitFor();
+	},
+};
 
 const losesNothing = {
 	async "save a profile in two tabs"() {
@@ -296,7 +376,7 @@ const everydayJobs = {
 };
 
 try {
-	for (const [name, task] of Object.entries({ ...losesNothing, ...tellsTheTruth, ...everydayJobs })) {
+	for (const [name, task] of Object.entries({ ...continuesAfterSignIn, ...losesNothing, ...tellsTheTruth, ...everydayJobs })) {
 		await task().then(() => console.log(`ok: ${name}`), (error) => report(name, error.message));
 		await Promise.all(browser.contexts().map((context) => context.close()));
 	}

@@ -69,6 +69,7 @@ export async function openDevice(browser, url, options = {}) {
 		page,
 		submit,
 		setUpApp,
+		storedPasskey,
 
 		// signsIn does all that the pages ask for, and tells whether the account page then opens.
 		async signsIn(account, codes = {}) {

@@ -75,6 +75,19 @@ async function signOutBeside(context) {
 	await tab.click("#logout-confirm");
 }
 
+// setUpApp signs in, and returns the secret of a new authenticator app.
+async function setUpApp(tab, username) {
+	await tab.open("/account/authenticator-app");
+	await tab.send({ username, password });
+	const seed = await tab.read("#secret");
+	await tab.send({ code: appCode(seed) });
+	await tab.shows("#recovery-codes");
+	return seed;
+}
+
+const redirect_uri = `${cluster.url}/health/ready`;
+const request = { client_id: "payroll", redirect_uri, response_type: "code", scope: "openid", code_challenge: "a".repeat(43), code_challenge_method: "S256" };
+
 const tasks = {
 	async "reload a refused sign-in, and go back to it"(tab, user) {
 		await setActive(user, false);
@@ -119,11 +132,7 @@ const tasks = {
 	},
 
 	async "go back through a second step after a sign-out"(tab, { username }, context) {
-		await tab.open("/account/authenticator-app");
-		await tab.send({ username, password });
-		const seed = await tab.read("#secret");
-		await tab.send({ code: appCode(seed) });
-		await tab.shows("#recovery-codes");
+		const seed = await setUpApp(tab, username);
 		await tab.click("#factor-continue");
 		await tab.back();
 		expect("the recovery codes after Back", await tab.read("#recovery-codes"), undefined);
@@ -141,6 +150,39 @@ const tasks = {
 			await tab.shows("#login-submit");
 		}
 		expect("the forms that were sent", tab.forms, 5);
+	},
+
+	async "go back after a sign-in with a second step"(tab, { username }, context) {
+		const seed = await setUpApp(tab, username);
+		await signOutBeside(context);
+		await tab.open("/login");
+		await tab.send({ username, password });
+		await tab.send({ code: appCode(seed, 1) });
+		await tab.back();
+		await tab.shows("#nav-sign-out");
+	},
+
+	async "go back after a second step that an application has asked for"(tab, { username }, context) {
+		await tab.open("/login");
+		await tab.send({ username, password });
+		const other = await context.browser().newContext();
+		const seed = await setUpApp(await openTab(other), username);
+		await other.close();
+
+		await tab.open(`/oauth2/authorize?${new URLSearchParams(request)}`);
+		await tab.send({ code: appCode(seed, 1) });
+		await tab.back();
+		expect("where Back leads", await tab.read("html", "ownerDocument.location.pathname"), "/health/ready");
+	},
+
+	async "go back to an account page after a sign-out"(tab, { username }) {
+		await tab.open("/account/profile");
+		await tab.send({ username, password });
+		await tab.click("#nav-sign-out");
+		await tab.click("#logout-confirm");
+		await tab.back();
+		await tab.back();
+		await tab.shows("#login-submit");
 	},
 
 	async "sign in with two tabs"(tab, { username }, context) {
@@ -173,6 +215,7 @@ async function checkBrowser(backForwardCache) {
 }
 
 try {
+	await create(cluster, "clients", { client_id: "payroll", name: "Payroll", redirect_uris: [redirect_uri], grant_types: ["authorization_code"], first_party: true, second_factor: true });
 	await checkBrowser(false);
 	await checkBrowser(true);
 } finally {

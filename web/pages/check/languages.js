@@ -1,4 +1,4 @@
-// In each language, somebody accepts an invitation on a phone, adds a passkey and signs in, without meeting English.
+// In each language, somebody accepts an invitation on a phone, adds a passkey, signs in and opens bad links, without meeting English.
 // Usage: node languages.js KEYSTONE
 
 import { readFile } from "node:fs/promises";
@@ -12,25 +12,19 @@ const names = "Keystone Chrome Safari Linux macOS Windows";
 const latinWords = (text) => text.toLowerCase().match(/\p{Script=Latin}{2,}/gu) ?? [];
 const readTexts = async (tag) => JSON.parse(await readFile(new URL(`../text/${tag}.json`, import.meta.url), "utf8"));
 
-// sentences lists the texts of a translation. A gap counts with its English text, because a new text need not wait for translations.
-function sentences(english, translated) {
-	if (typeof english === "string") {
-		return [(translated ?? english).replace(/\{\w+\}/g, " ")];
-	}
-	return Object.keys(english).flatMap((name) => sentences(english[name], translated?.[name]));
-}
+const sentences = (texts) => (typeof texts === "string" ? [texts.replace(/\{\w+\}/g, " ")] : Object.values(texts).flatMap(sentences));
 
-// readPage runs in the browser, and returns what somebody sees or hears, except for codes.
+// readPage runs in the browser, and returns what somebody sees or hears, except for codes and details for developers.
 function readPage() {
 	const labels = ["aria-label", "title", "placeholder", "alt"].flatMap((name) => [...document.querySelectorAll(`[${name}]`)].map((element) => element.getAttribute(name)));
-	const codes = [...document.querySelectorAll("[translate=no]")];
+	const codes = [...document.querySelectorAll("[translate=no], .details dd")];
 	const prose = codes.reduce((text, code) => text.replace(code.innerText, ""), document.body.innerText);
 	return [document.title, prose, ...labels].join("\n");
 }
 
 async function arrive(browser, cluster, locale, tag) {
 	const account = { username: `ada.${tag.toLowerCase()}` };
-	const known = new Set([names, account.username, ...sentences(await readTexts("en"), await readTexts(tag))].flatMap(latinWords));
+	const known = new Set([names, account.username, ...sentences(await readTexts(tag))].flatMap(latinWords));
 	const { page, submit, useLink } = await openDevice(browser, cluster.url, { locale, viewport: phone });
 	async function look(name, landmark) {
 		const where = `${tag} ${name}`;
@@ -63,6 +57,19 @@ async function arrive(browser, cluster, locale, tag) {
 	await look("sign-in", "#login-passkey");
 	await submit("#login-passkey");
 	await look("signed in", "#nav-sign-out");
+
+	const { Faults, Setup } = await readTexts(tag);
+	const badLinks = [
+		["used link", invitation.url, Setup.LinkExpired],
+		["damaged link", `${cluster.url}/reset-password?token=abc%2`, Faults.BrokenLink],
+		["missing page", `${cluster.url}/account/mistyped`, Faults.NotFound],
+		["address of the API", `${cluster.url}/api/v1/admin/users`, Faults.NotAllowed],
+	];
+	for (const [name, address, sentence] of badLinks) {
+		await page.goto(address);
+		await look(name, "header.brand");
+		expect(`the explanation of the ${name}`, await page.textContent("#fault"), sentence);
+	}
 	await page.close();
 }
 

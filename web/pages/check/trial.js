@@ -6,8 +6,9 @@ import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { createIntrospector } from "../../../sdk/js/dist/index.js";
-import { card, conclude, confirm, examine, expect, launch, openConsole, phone, photograph, report, warnedOfLoss, wide } from "./browser.js";
+import { card, conclude, confirm, examine, expect, launch, openConsole, phone, photograph, report, signIn, warnedOfLoss, wide } from "./browser.js";
 import { create, logIn, password, startEmpty } from "./cluster.js";
+import { openDevice } from "./device.js";
 import { authorize, expectRefusal, openAuthorize, tryRoute } from "./swagger.js";
 
 const program = resolve(process.argv[2]);
@@ -41,9 +42,9 @@ async function expectInSight(what, locator) {
 	expect(`${what} is in sight`, (await locator.evaluate(measure)) > 0.99, true);
 }
 
-async function findInTerminal(pattern) {
+async function findInTerminal(pattern, from = 0) {
 	for (const end = Date.now() + 30_000; Date.now() < end; await pause(100)) {
-		const found = cluster.terminal().match(pattern);
+		const found = cluster.terminal().slice(from).match(pattern);
 		if (found) {
 			return found[0];
 		}
@@ -63,6 +64,20 @@ const steps = {
 		await demo.goto(cluster.demo);
 		await demo.getByRole("link", { name: /^Sign in/ }).first().click();
 		await demo.getByText("admin@example.org").first().waitFor();
+		await demo.close();
+	},
+
+	async "finish a sign-in at the demo after its cookie has expired"() {
+		const demo = await browser.newPage();
+		await demo.goto(cluster.demo);
+		await demo.click("#login");
+		await demo.locator("#login-submit").waitFor();
+		await demo.context().clearCookies({ name: /^login-/ });
+		await signIn(demo, cluster.admin.username, cluster.admin.password);
+		await demo.getByRole("heading", { name: "You are signed in" }).waitFor();
+
+		await demo.goto(`${cluster.demo}/callback?code=unused&state=again-without-cookies`);
+		await demo.locator("#problem", { hasText: "no cookie" }).waitFor();
 		await demo.close();
 	},
 
@@ -100,6 +115,36 @@ const steps = {
 		await Promise.all([mira.waitForEvent("load"), mira.getByRole("button", { name: /^Confirm/ }).click()]);
 		await mira.close();
 		expect("the address is confirmed", JSON.parse(keystone("user show mira --json")).is_verified, true);
+	},
+
+	async "cancel a mistyped address, and hear of a used recovery code"() {
+		const account = { ...(await create(cluster, "users", { username: "otto", email: "otto@example.org", is_verified: true, password })), password };
+		const { page: otto, signsIn, submit, setUpApp } = await openDevice(browser, cluster.url, { viewport: phone });
+		expect("otto is signed in", await signsIn(account), true);
+		await otto.goto(`${cluster.url}/account/profile`);
+		await otto.fill("#email", "otto@exmaple.example");
+		await otto.fill("#current_password", password);
+		const printed = cluster.terminal().length;
+		await submit("#profile-submit");
+		const link = await findInTerminal(/\/verify-email\?token=\S+/, printed);
+		await examine(otto, "pending address");
+		await submit("#new-address-cancel");
+		await otto.locator("#changed", { hasText: "was canceled" }).waitFor();
+		expect("notices of the address", await otto.locator("#new-address").count(), 0);
+		await otto.goto(cluster.url + link);
+		await otto.getByRole("heading", { name: "This link no longer works" }).waitFor();
+
+		await otto.goto(`${cluster.url}/account/authenticator-app`);
+		await setUpApp(account);
+		const code = await otto.locator("#recovery-codes code").first().textContent();
+		await otto.context().clearCookies();
+		await otto.goto(`${cluster.url}/login`);
+		await signIn(otto, "otto", password);
+		await submit("#factor-recovery");
+		await otto.fill("#code", code);
+		await submit("#factor-submit");
+		await findInTerminal(/A recovery code was used/);
+		await otto.close();
 	},
 
 	async "authorize at /docs as a user, with a token, and as a service"() {

@@ -303,7 +303,7 @@ var commandsWithoutWithdrawal = map[string]string{
 		StartDevice AnswerDevice RememberDevice IssueEmailToken RequestEmail IssueCode IssueOneTimeCode IssueSetupLink CreateAPIKey RecordDeviceSignIn ResumeAPIKeys UseProxySession IssueFactorCode
 		AddSSHKey IssueSSHCertificate CreateInvitation AcceptInvitation RequestAccess AnswerAccessRequest`,
 	"they concern nobody's access": `Initialize Activate ConfirmDate EraseResults Expire RecordAlerts RecordAudit TrimAudit SignAudit RecordUse RecordKeyUse RecordSignIn NoteSignIns ForgetImport ResealKeys PutDataKey ChangeProviderTokens NoteKeyWarnings
-		AssignPosix RecordDelivery SuspendCacheLease PutAuthority PutAppCertificate RetireAppCertificate PutACME DeleteACME TakeLock ReleaseLock SettleNotices RenameFactor PutLook PutStream MoveStream DeleteStream
+		AssignPosix RecordDelivery SuspendCacheLease PutAuthority PutAppCertificate RetireAppCertificate PutACME DeleteACME TakeLock ReleaseLock SettleNotices CancelEmailChange RenameFactor PutLook PutStream MoveStream DeleteStream
 		DeleteOrganization DeleteSiteProfile PutFeedSource RecordFeed RecordSiteReport PutCenter StageFeed RecordExtensionCode`,
 	"they change what is checked at each use, and end no session": `SetSettings ChangeSettings PutRole DeleteRole PutScope DeleteScope
 		RotateSecret SetPosix AddKey WithdrawKey PutSAMLKey NoteLostPassword`,

@@ -110,6 +110,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"device.denied": "declined a device's sign-in request",
 	"device.forgotten": "stopped allowing a device to skip the second factor",
 	"device.remembered": "allowed a device to skip the second factor",
+	"email.change_canceled": "canceled the change of their email address",
 	"email.change_requested": "asked to change their email address",
 	"email.changed": "changed their email address",
 	"email.verification_requested": "sent {} a link to confirm their email address",
