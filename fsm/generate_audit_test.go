@@ -38,7 +38,7 @@ func genTrimAudit(t *rapid.T, h *hints) Command {
 
 func genSignAudit(t *rapid.T, h *hints) Command {
 	c := &SignAudit{Checkpoints: []iam.AuditCheckpoint{h.checkpoint(t)}}
-	c.Checkpoints[0].Removed = rapid.Bool().Draw(t, "removed")
+	c.Checkpoints[0].Removed = !mostly(t, "kept")
 	return c
 }
 

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -22,6 +23,7 @@ var kinds = func() []Kind {
 	all = append(all, kindIssueEmailToken, kindIssueEmailToken, kindIssueEmailToken, kindResetPassword, kindResetPassword, kindResetPassword, kindConfirmEmail)
 	all = append(all, kindImportBatch, kindImportBatch, kindImportBatch, kindRedeemLegacy, kindRedeemLegacy, kindDeleteRole, kindDeleteRole, kindDeleteScope, kindDeleteScope)
 	all = append(all, kindIssueSetupLink, kindRedeemSetupLink, kindRedeemSetupLink, kindFinishSignInStep, kindFinishSignInStep)
+	all = append(all, kindSignAudit, kindSignAudit, kindRotateSecret, kindRotateSecret, kindDeleteStream, kindDeleteStream)
 	return append(all, kindCreateUser, kindUpdateUser, kindUpdateUser, kindCreateClient, kindUpdateClient)
 }()
 
@@ -40,16 +42,34 @@ var sequels = map[Kind]Kind{
 }
 
 // episodes end with a kind that needs several certain commands before it.
-var episodes = map[Kind]func(user iam.ID) []Command{
+var episodes = map[Kind]func(user iam.ID, now iam.Time) []Command{
 	kindConfirmSignIn: ownedEpisode,
-	kindIssueOneTimeCode: func(user iam.ID) []Command {
+	kindChangeEmail: func(user iam.ID, _ iam.Time) []Command {
+		return []Command{
+			&RequestEmail{User: user, Email: "moved@x", Digest: digest(92)},
+			&ChangeEmail{User: user, Digest: digest(92), ByHolder: true},
+		}
+	},
+	kindRedeemLegacy: func(user iam.ID, now iam.Time) []Command {
+		old := iam.LegacySession{ID: id('l', 9), UserID: user, TokenHash: "token", IssuedAt: now, ExpiresAt: now.Add(time.Hour)}
+		next := iam.Session{ID: id('s', 200), UserID: user, Family: digest(94), Refresh: digest(95), TokenID: "legacy", ExpiresAt: old.ExpiresAt}
+		return []Command{
+			&ImportBatch{Source: "sessions", Cursor: "a", OnConflict: iam.ConflictSkip, Sessions: []iam.LegacySession{old}},
+			&RedeemLegacy{ID: old.ID, TokenHash: old.TokenHash, Session: next},
+		}
+	},
+	kindPutConsent: func(user iam.ID, _ iam.Time) []Command {
+		app := iam.Client{ID: id('c', 8), ClientID: "diary", Name: "Diary", Type: iam.Confidential, Active: true, SecretDigest: digest(93)}
+		return []Command{&CreateClient{Client: app}, &PutConsent{User: user, Client: app.ID, Scopes: []string{iam.ScopeOpenID}}}
+	},
+	kindIssueOneTimeCode: func(user iam.ID, _ iam.Time) []Command {
 		return []Command{&AddFactor{Factor: authenticator(user, 5)}, &IssueOneTimeCode{
 			User:    user,
 			Digest:  digest(16),
 			Seconds: 60,
 		}}
 	},
-	kindRecordDeviceSignIn: func(user iam.ID) []Command {
+	kindRecordDeviceSignIn: func(user iam.ID, _ iam.Time) []Command {
 		nas := iam.Client{
 			ID:           id('c', 9),
 			ClientID:     "nas",
@@ -86,7 +106,7 @@ func drawCommand(t *rapid.T, h *hints, previous Command) Command {
 
 	kind := one(t, "kind", kinds)
 	if episode, has := episodes[kind]; has && between(t, "episode", 0, 3) < 3 {
-		h.queued = episode(h.latest(t, h.people, []iam.ID{ann, bob}))
+		h.queued = episode(h.latest(t, h.people, []iam.ID{ann, bob}), h.now)
 		return drawCommand(t, h, previous)
 	}
 	return generators[kind](t, h)

@@ -34,7 +34,7 @@ func (h *hints) latestLink(t *rapid.T) iam.Link {
 }
 
 // ownedEpisode ends with a sign-in of somebody whose account a provider has created.
-func ownedEpisode(iam.ID) []Command {
+func ownedEpisode(iam.ID, iam.Time) []Command {
 	u := person(9, "ida", roleUser)
 	link := iam.Link{User: u.ID, Provider: id('I', 4), Subject: "ida"}
 	return []Command{&PutProvider{Provider: provider(4, "acme-4")}, &CreateUser{User: u, Link: &link}, &ConfirmSignIn{Link: link}}
