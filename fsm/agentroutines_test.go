@@ -63,3 +63,20 @@ func TestAgentsRoutinesPassWithAllRowsThatFollow(t *testing.T) {
 		}
 	}
 }
+
+func TestAdministratorsCorrectInvitationsFromVersion12(t *testing.T) {
+	for _, at := range []uint64{11, 12} {
+		m := withOrganizations(t)
+		m.atVersion(at)
+		invited := invitedMember(20, acmeID)
+		m.do(&CreateUser{User: invited})
+
+		readdress := m.changedAccount(acmeWorker, func(u *iam.User) { u.Email = "other@acme.example" })
+		if r := m.ask(byAdministrator, readdress); (r.Refusal == nil) != (at == 11) {
+			t.Errorf("the address of a used account at version %d: %v", at, r.Refusal)
+		}
+		if r := m.ask(byAdministrator, &DeleteUser{ID: invited.ID}); (r.Refusal == nil) != (at == 12) {
+			t.Errorf("deleting an unused account at version %d: %v", at, r.Refusal)
+		}
+	}
+}

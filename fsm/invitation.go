@@ -121,6 +121,8 @@ type Newcomer struct {
 	DisplayName  string `cbor:"3,keyasint,omitempty"`
 	PasswordHash string `cbor:"4,keyasint"`
 	Locale       string `cbor:"1680,keyasint,omitempty"`
+	FirstName    string `cbor:"5,keyasint,omitempty" since:"12"`
+	LastName     string `cbor:"6,keyasint,omitempty" since:"12"`
 }
 
 // Revokes implements sometimesRevoking, as in ChangeMembers.
@@ -153,7 +155,7 @@ func (c *AcceptInvitation) newUser() iam.User {
 		Username:     n.Username,
 		Email:        n.Email,
 		PasswordHash: n.PasswordHash,
-		Profile:      iam.Profile{DisplayName: n.DisplayName, Locale: n.Locale},
+		Profile:      iam.Profile{FirstName: n.FirstName, LastName: n.LastName, DisplayName: n.DisplayName, Locale: n.Locale},
 		Active:       true,
 		Holder:       iam.HolderRegistrant,
 	}

@@ -45,6 +45,12 @@ func TestOrganizationCannotReplaceAnAccountWithAnEndDate(t *testing.T) {
 
 	for agent, origin := range agentsOfAcme {
 		m := founded.copy(t)
+		if origin == byAdministrator { // who may change only the address of an unused account
+			unused := m.account(acmeWorker)
+			unused.PasswordHash = iam.UnusableHash
+			m.write(func(tx *store.Tx, _ Meta) { tx.PutUser(unused) })
+		}
+
 		readdress := func(address string) {
 			t.Helper()
 			if r := m.ask(origin, m.changedAccount(acmeWorker, func(u *iam.User) { u.Email = address })); r.Refusal != nil {

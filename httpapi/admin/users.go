@@ -166,6 +166,9 @@ func (a *API) userRoutes() []engine.Route {
 			Handle:  engine.Handle(a.deleteUser),
 			Action:  access.DeleteUser,
 			Revokes: true,
+
+			OrganizationAdmins: true,
+
 			Doc: engine.Doc{
 				Tag:       "Users",
 				Summary:   "Delete a user",

@@ -36,9 +36,9 @@ func init() {
 		EndSessions:     {checks: []check{agentShutsOut}},
 		OffboardUser:    {checks: []check{notOwnTerms, agentShutsOut}},
 		RenameUser:      {directories, opensAccount},
-		ChangeEmail:     {directories, opensAccount},
+		ChangeEmail:     {checks: []check{notOwnAccount, agentOpens, administratorLeavesUsed}},
 		SetPassword:     {directories, opensAccount},
-		DeleteUser:      {directories, []check{agentDeletesUser}},
+		DeleteUser:      {checks: []check{agentDeletesUser}},
 		UnlockUser:      {administrators, opensAccount},
 		CreateSetupLink: {administrators, opensAccount},
 		RevokeSetupLink: {administrators, []check{agentShutsOut}},
@@ -225,10 +225,29 @@ func agentLiftsNoHold(a *Actor, t Target) *obstacle {
 	)
 }
 
-// agentDeletesUser keeps a directory from getting around a hold or an end date by creating the account again.
+// administratorLeavesUsed keeps an administrator from silently taking over or destroying an account that has a holder.
+func administratorLeavesUsed(a *Actor, t Target) *obstacle {
+	isRefused := a.agent.Kind == iam.AgentAdministrator && !IsUnused(a.at.State, t.user)
+	return beyondAgentIf(isRefused, "the account is more than an unused invitation")
+}
+
+// correctsInvitations tells whether the actor is an administrator to whom iam.InvitationsCanBeCorrected applies.
+func (a *Actor) correctsInvitations() bool {
+	return a.agent.Kind == iam.AgentAdministrator && a.at.State.CommandVersion().Has(iam.InvitationsCanBeCorrected)
+}
+
+// agentDeletesUser keeps an agent from getting around a hold or an end date by creating the account again.
 func agentDeletesUser(a *Actor, t Target) *obstacle {
+	var ofKind *obstacle
+	switch {
+	case a.correctsInvitations():
+		ofKind = cmp.Or(administratorLeavesUsed(a, t), agentOpens(a, t))
+	case a.agent.Kind != iam.AgentDirectory:
+		ofKind = beyondAgent("organizations can't do this")
+	}
+
 	return cmp.Or(
-		beyondAgentIf(a.agent.Kind != iam.AgentDirectory, "organizations can't do this"),
+		ofKind,
 		agentLeavesProtected(a, t),
 		beyondAgentIf(isShutOutByCluster(t.user), "an administrator of this service has shut the account out"),
 		beyondAgentIf(t.user.ExpiresAt != 0, "the account has an end date"),
@@ -323,6 +342,12 @@ func (a *Actor) agentEditsUser(t Target) *obstacle {
 	}
 	if onlyShutsOut(old, next) {
 		return cmp.Or(agentShutsOut(a, t), a.agentRemovesAccess(old, next))
+	}
+
+	if old.Email != next.Email && a.correctsInvitations() {
+		if o := administratorLeavesUsed(a, t); o != nil {
+			return o
+		}
 	}
 
 	changesPassword := next.PasswordHash != old.PasswordHash && next.PasswordHash != iam.UnusableHash

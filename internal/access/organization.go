@@ -179,6 +179,22 @@ func OrganizationName(r *store.Reader, id iam.ID) string {
 	return o.Name
 }
 
+// GroupTitles is GroupNames for people who are invited. They know an organization by its title, not as "org/acme".
+func GroupTitles(r *store.Reader, ids []iam.ID) []string {
+	return sortedNames(ids, func(id iam.ID) string {
+		g, _ := r.Group(id)
+		o, isOrganizations := r.Organization(g.Organization)
+		if !isOrganizations {
+			return g.Name
+		}
+
+		if _, short, _ := iam.SplitOrganizationGroup(g.Name); short != "" {
+			return o.Label() + " (" + short + ")"
+		}
+		return o.Label()
+	})
+}
+
 // MovedTo returns the user as an account of another organization, or with the zero id of none. They lose the groups of
 // their present one, and stay an outsider.
 func MovedTo(r *store.Reader, u iam.User, organization iam.ID) iam.User {

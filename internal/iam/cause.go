@@ -24,6 +24,7 @@ const (
 	CauseTooManyAttempts        Cause = "too_many_attempts"
 	CauseDirectoryUnreachable   Cause = "directory_unreachable"
 	CauseDirectoryRefused       Cause = "directory_refused"
+	CauseNotInDirectory         Cause = "not_in_directory"
 	CauseDirectoryAmbiguous     Cause = "directory_ambiguous"
 	CauseLeftDirectory          Cause = "left_directory"
 	CauseUserSuspended          Cause = "user_suspended"

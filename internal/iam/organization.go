@@ -95,6 +95,9 @@ func (o Organization) GroupName() string { return OrganizationMark + o.Name }
 // NameOfGroup returns the full name of one of the organization's own groups.
 func (o Organization) NameOfGroup(short string) string { return o.GroupName() + "/" + short }
 
+// Label is the organization's title, or else its name.
+func (o Organization) Label() string { return cmp.Or(o.Title, o.Name) }
+
 // SplitOrganizationGroup is the inverse of NameOfGroup, and with an empty short name of GroupName. Like all names of
 // groups, it ignores letter case.
 func SplitOrganizationGroup(name string) (organization, short string, ok bool) {

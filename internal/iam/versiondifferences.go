@@ -44,6 +44,12 @@ const OutsidersHaveOwnAudience VersionRule = 12
 // AccountsFollowMemberships means that extending a visitor's membership extends the account that ends with it.
 const AccountsFollowMemberships VersionRule = 12
 
+// Organizations
+
+// InvitationsCanBeCorrected means that an organization's administrators may delete an unused account, and change the
+// address of no other account, and that somebody who joins an organization can give a first and a last name.
+const InvitationsCanBeCorrected VersionRule = 12
+
 // Pages
 
 // FormsAreRedirected means that every node can show the outcome of a form after a redirect, and notes in the browser

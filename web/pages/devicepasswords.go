@@ -106,7 +106,8 @@ func (e Event) refusal(t *texts) string {
 
 	r := t.Refusals
 	return cmp.Or(map[string]string{
-		"wrong_password": r.WrongPassword, "directory_refused": r.WrongPassword, "wrong_device_password": r.WrongDevicePassword,
+		"wrong_password": r.WrongPassword, "directory_refused": r.WrongPassword, "not_in_directory": r.WrongPassword,
+		"wrong_device_password":    r.WrongDevicePassword,
 		"device_password_required": r.DevicePasswordRequired, "code_required": r.CodeRequired, "wrong_second_factor": r.WrongCode,
 		"second_factor_required": r.SecondFactor, "second_factor_unset": r.SecondFactor, "no_password": r.NoPassword, "password_expired": r.PasswordExpired,
 		"user_locked": r.Locked, "user_disabled": r.Disabled, "left_directory": r.Disabled, "user_suspended": r.Disabled,

@@ -203,8 +203,21 @@ type Join struct {
 	Person *Person // who is signed in and can join with that account; nil = an account is created
 	Other  string  // address of the other way: with a new account, or with an existing one; "" = none
 
-	Name, Username, Email string // as they were entered
-	Rules                 PasswordRules
+	Colleague bool // the account will belong to an organization, so the form has all fields of Names
+
+	// The values as they were entered:
+	Names
+	Username, Email string
+
+	Rules PasswordRules
+}
+
+// FirstField is the name of the first field of a new account.
+func (p Join) FirstField() string {
+	if p.Colleague {
+		return "first_name"
+	}
+	return "display_name"
 }
 
 // Welcome tells somebody who has accepted an invitation that they are signed in.

@@ -17,6 +17,7 @@ type PersonTask string
 
 // The tasks.
 const (
+	Correct       PersonTask = "correct"
 	CreateLink    PersonTask = "link"
 	RemoveFactors PersonTask = "remove_factors"
 	EndSessions   PersonTask = "end_sessions"
@@ -25,6 +26,7 @@ const (
 	Enable        PersonTask = "enable"
 	Disable       PersonTask = "disable"
 	Offboard      PersonTask = "offboard"
+	Delete        PersonTask = "delete"
 )
 
 // People lists the accounts of an organization for its administrators. It sends search with GET.
@@ -36,18 +38,34 @@ type People struct {
 	People         []ListedPerson
 	Previous, Next string // addresses of other pages of the list; "" = there is none
 	Invite         string // address of that page
+	Deleted        bool   // an account, a moment ago
 }
 
 // ListedPerson is an account as the administrators of its organization see it.
 type ListedPerson struct {
 	Person Person
-	URL    string // of the person's page
+	URL    string    // of the person's page
+	Ends   time.Time // zero = never
 
 	Administrator, Disabled, Offboarded, Invited bool
 	NoAccess                                     bool // although the account is enabled
 }
 
-// InvitePerson creates an account in an organization. It sends display_name, username, email and send_email.
+// Names are the fields first_name, last_name and display_name of a form.
+type Names struct{ FirstName, LastName, DisplayName string }
+
+// CorrectPerson changes the Names of an organization's account, and perhaps its email.
+type CorrectPerson struct {
+	Names
+	Form           Form
+	Person         Person
+	Email          string
+	MayChangeEmail bool
+	Back           string
+	Faults         []Fault
+}
+
+// InvitePerson creates an account in an organization. It sends Names, username, email and send_email.
 type InvitePerson struct {
 	Form         Form
 	Organization string
@@ -56,8 +74,9 @@ type InvitePerson struct {
 	Faults       []Fault
 
 	// The values as they were entered:
-	Name, Username, Email string
-	Mail                  bool
+	Names
+	Username, Email string
+	Mail            bool
 }
 
 // ManagedPerson shows one account to an administrator of its organization. It sends task with GET.
@@ -130,11 +149,14 @@ type ConfirmGroupDeletion struct {
 type organizationTexts struct {
 	Member, People, Search, SearchSubmit, Found, Previous, Next, Back string
 	Administrator, Disabled, Offboarded, NoAccess, Invited, InGroups  string
-	Protected, Limited, Own, NotAllowed                               string
+	Protected, Limited, Own, NotAllowed, Ends                         string
 	SignIns, SignInsExplain, SignInFailed                             string
 
 	Invite, InviteExplain, Name, SendEmail, Mailed, NotMailed string
 	LinkFor, ShownOnce, CodeFor, CodeExplain                  string
+
+	Correct, CorrectDone, DisplayNameHint, EmailHint, EmailFixed string
+	Delete, DeleteExplain, DeleteDone                            string
 
 	Link, LinkExplain, LinkUnconfirms       string
 	Factors, FactorsExplain, FactorsDone    string
@@ -158,6 +180,8 @@ type taskWords struct{ name, explain, done string }
 func (task PersonTask) words(t *texts) taskWords {
 	o := &t.Organization
 	return map[PersonTask]taskWords{
+		Correct:       {o.Correct, "", o.CorrectDone},
+		Delete:        {o.Delete, o.DeleteExplain, o.DeleteDone},
 		CreateLink:    {o.Link, o.LinkExplain, o.Mailed},
 		RemoveFactors: {o.Factors, o.FactorsExplain, o.FactorsDone},
 		EndSessions:   {o.Sessions, o.SessionsExplain, o.SessionsDone},
@@ -178,7 +202,7 @@ func (p ConfirmTask) explanation(t *texts) string {
 
 // takesAway tells whether the task's button is marked as dangerous.
 func (task PersonTask) takesAway() bool {
-	return task == RemoveFactors || task == Dismiss || task == Disable || task == Offboard
+	return task == RemoveFactors || task == Dismiss || task == Disable || task == Offboard || task == Delete
 }
 
 // detail has the username, the address and the states of an account.
@@ -195,6 +219,9 @@ func (p ListedPerson) states(t *texts) (states []string) {
 	if p.Administrator {
 		states = append(states, o.Administrator)
 	}
+	if !p.Ends.IsZero() {
+		states = append(states, fill(o.Ends, "time", t.instant(p.Ends)))
+	}
 
 	switch {
 	case p.Offboarded:
@@ -209,12 +236,12 @@ func (p ListedPerson) states(t *texts) (states []string) {
 	return states
 }
 
-// obstacle says why somebody whose account was enabled a moment ago still can't sign in. It is "" if they can.
+// obstacle says why somebody whose account was enabled or corrected a moment ago can't sign in. It is "" if they can.
 func (p ManagedPerson) obstacle(t *texts) string {
 	switch {
-	case p.Done != Enable:
+	case p.Done != Enable && p.Done != Correct:
 		return ""
-	case p.NoAccess:
+	case p.NoAccess && p.Done == Enable:
 		return t.Organization.StillNoAccess
 	case p.NeedsLink && slices.Contains(p.Tasks, CreateLink):
 		return t.Organization.NeedsLink

@@ -25,6 +25,7 @@ var packable = []Page{
 	ConfirmGroupDeletion{},
 	ConfirmTask{},
 	Consent{},
+	CorrectPerson{},
 	Data{},
 	Denied{},
 	DeviceCode{},

@@ -336,7 +336,7 @@ var samples = []sample{
 			Total:        120,
 			People: []ListedPerson{
 				{Person: lena, URL: "/1", Administrator: true},
-				{Person: Person{Username: "kim"}, URL: "/2", Disabled: true},
+				{Person: Person{Username: "kim"}, URL: "/2", Disabled: true, Ends: now},
 				{Person: Person{Username: "max"}, URL: "/9", Disabled: true, Offboarded: true},
 			},
 			Previous: "/page/1",
@@ -354,7 +354,7 @@ var samples = []sample{
 			Back:         "/people",
 			Faults:       []Fault{{Code: Taken, Field: "email"}},
 		},
-		"display_name username email send_email invite-submit people-back",
+		"first_name last_name display_name username email send_email invite-submit people-back",
 	},
 	{
 		"managed-person",
@@ -369,6 +369,11 @@ var samples = []sample{
 			Done:         Enable,
 		},
 		"person-state changed task-link task-remove_factors task-end_sessions task-disable task-offboard sign-ins",
+	},
+	{
+		"correct-person",
+		CorrectPerson{Form: sent, Person: lena, MayChangeEmail: true, Back: "/1", Faults: []Fault{{Code: Taken, Field: "email"}}},
+		"first_name last_name display_name email task-submit task-cancel",
 	},
 	{"confirm-link", ConfirmTask{Form: sent, Task: CreateLink, Person: lena, Back: "/1", Unconfirms: true}, "link-unconfirms"},
 	{"confirm-task", ConfirmTask{Form: sent, Task: Offboard, Person: lena, Back: "/1"}, "task-submit task-cancel"},

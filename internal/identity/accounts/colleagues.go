@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"context"
+	"reflect"
 	"slices"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -42,13 +43,15 @@ func (s *Service) CreateColleague(
 	return s.Register(ctx, origin, n, by)
 }
 
-// updateColleague disables or enables an account, and refuses every other change before it looks up any name.
-func (s *Service) updateColleague(ctx context.Context, t Target, c UserChange) (iam.User, uint64, error) {
-	if !c.onlyActivity() {
-		return iam.User{}, 0, iam.Errorf(iam.Forbidden, "An organization's administrator can change only the field "+
-			"is_active of an account. To change its groups, add or remove it as their member.")
+// checkCorrection refuses a change of more than the names and the address, before any role or group is looked up.
+func (c UserChange) checkCorrection() error {
+	c.FirstName, c.LastName, c.DisplayName, c.Email = nil, nil, nil, nil
+	if reflect.ValueOf(c).IsZero() {
+		return nil
 	}
-	return s.setActiveUnder(ctx, t, iam.HoldOrganization, *c.Active)
+
+	return iam.Errorf(iam.Forbidden, "An organization's administrator can change either the field is_active of an account, "+
+		"or the fields first_name, last_name, display_name and email. To change its groups, add or remove it as their member.")
 }
 
 // Appoint makes the target an administrator of the caller's organization, or ends that. It returns the log index.

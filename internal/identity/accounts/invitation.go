@@ -35,6 +35,7 @@ type NewInvitation struct {
 // IssuedInvitation is an invitation with its secrets, which are shown only once.
 type IssuedInvitation struct {
 	iam.Invitation
+	Titles    []string // see access.GroupTitles
 	URL, Code string
 	CodeURL   string // at which the code is typed
 	QR        mfa.QR // of the URL
@@ -55,6 +56,7 @@ func (s *Service) CreateInvitation(ctx context.Context, n NewInvitation) (out Is
 			return err
 		}
 
+		out.Titles = access.GroupTitles(r, i.Groups)
 		first, _ := r.Group(i.Groups[0])
 		n.Origin.Agent = actor.AgentForMembers(first)
 		return access.MayInvite(actor, i)
@@ -125,7 +127,7 @@ func (s *Service) RevokeInvitation(ctx context.Context, o fsm.Origin, by By, id 
 
 // OpenedInvitation is what the holder of an invitation may know about it.
 type OpenedInvitation struct {
-	Groups []string // names
+	Groups []string // see access.GroupTitles
 	Until  iam.Time
 	Maker  iam.ID
 
@@ -145,7 +147,7 @@ func (s *Service) OpenInvitation(ctx context.Context, text string) (OpenedInvita
 	opened, works, err := state.Find(ctx, s.State, func(r *store.Reader) (OpenedInvitation, bool) {
 		i, found := r.InvitationByDigest(digest)
 		return OpenedInvitation{
-			Groups:       access.GroupNames(r, i.Groups),
+			Groups:       access.GroupTitles(r, i.Groups),
 			Until:        i.Until,
 			Maker:        i.Maker,
 			Organization: access.OrganizationOfGroups(r, i.Groups),
@@ -164,7 +166,7 @@ func (s *Service) moment(r *store.Reader) access.Moment {
 }
 
 // Guest is what somebody enters who creates an account with an invitation.
-type Guest struct{ Username, Name, Email, Password, Locale string }
+type Guest struct{ Username, Name, FirstName, LastName, Email, Password, Locale string }
 
 // JoinAsNewcomer creates an account with an invitation, also while registration is closed.
 func (s *Service) JoinAsNewcomer(ctx context.Context, o fsm.Origin, i OpenedInvitation, g Guest) (user iam.User, err error) {
@@ -175,7 +177,8 @@ func (s *Service) JoinAsNewcomer(ctx context.Context, o fsm.Origin, i OpenedInvi
 	}
 
 	var profile iam.Profile
-	if err := together(append(s.check(n, false), login.ChangeProfile(&profile, iam.ProfileChange{DisplayName: &g.Name})...)...); err != nil {
+	names := iam.ProfileChange{FirstName: &g.FirstName, LastName: &g.LastName, DisplayName: &g.Name}
+	if err := together(append(s.check(n, false), login.ChangeProfile(&profile, names)...)...); err != nil {
 		return user, err
 	}
 	if err := s.checkChosenAddress("", n.Email); err != nil {
@@ -193,6 +196,10 @@ func (s *Service) JoinAsNewcomer(ctx context.Context, o fsm.Origin, i OpenedInvi
 		return user, err
 	}
 
+	if !s.State.CommandVersion().Has(iam.InvitationsCanBeCorrected) {
+		profile = iam.Profile{DisplayName: iam.User{Profile: profile}.Name()}
+	}
+
 	id := iam.NewID()
 	o.Actor = id.String()
 	res, err := s.State.Propose(ctx, o, &fsm.AcceptInvitation{
@@ -201,6 +208,8 @@ func (s *Service) JoinAsNewcomer(ctx context.Context, o fsm.Origin, i OpenedInvi
 		Newcomer: &fsm.Newcomer{
 			Username:     n.Username,
 			Email:        n.Email,
+			FirstName:    profile.FirstName,
+			LastName:     profile.LastName,
 			DisplayName:  profile.DisplayName,
 			PasswordHash: hash,
 			Locale:       g.Locale,

@@ -53,7 +53,12 @@ type Target struct {
 // UpdateUser changes an account on behalf of an administrator. The owner of an address that is replaced is told.
 func (s *Service) UpdateUser(ctx context.Context, t Target, c UserChange) (iam.User, uint64, error) {
 	if t.byOrganizationAdministrator() {
-		return s.updateColleague(ctx, t, c)
+		if c.onlyActivity() {
+			return s.setActiveUnder(ctx, t, iam.HoldOrganization, *c.Active)
+		}
+		if err := c.checkCorrection(); err != nil {
+			return iam.User{}, 0, err
+		}
 	}
 	if t.By.isHelpDesk() && !t.By.Grants(iam.ScopeAdminUsers) && c.onlyActivity() {
 		return s.setActiveUnder(ctx, t, iam.HoldHelpDesk, *c.Active)

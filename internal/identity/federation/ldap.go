@@ -48,7 +48,7 @@ type Found struct {
 	Stamp             iam.PasswordStamp
 	Posix             iam.PosixChoice // its uidNumber and gidNumber
 	Shell             string          // its loginShell
-	// Cause says why a password was not accepted, if more is known than that it is wrong.
+	// Cause says why a password was not accepted. Only administrators may learn it.
 	Cause iam.Cause
 
 	storedPassword string // see storedPassword
@@ -73,7 +73,13 @@ func (s *Service) checkPassword(d *directory, who Person, password string) (foun
 	if err != nil {
 		return found, false, err
 	}
-	if len(entries) > 1 {
+
+	switch len(entries) {
+	case 0:
+		found.Cause = iam.CauseNotInDirectory
+	case 1:
+		found.Cause = iam.CauseDirectoryRefused
+	default:
 		found.Cause = iam.CauseDirectoryAmbiguous
 		s.Log.Warn("a sign-in was refused", "provider", d.Name, "error", errAmbiguous(entries))
 	}

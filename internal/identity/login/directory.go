@@ -23,7 +23,7 @@ type verdict struct {
 	askedAfter uint64 // as in fsm.FollowDirectory
 	provider   iam.Provider
 	found      federation.Found
-	cause      iam.Cause // why the password is not right, if a directory has said more than that
+	cause      iam.Cause // why the password is not right, if a directory has been asked about the person
 	problem    error     // one of them could not be asked
 }
 
@@ -71,7 +71,9 @@ func (s *Service) askDirectories(ctx context.Context, a Attempt, user iam.User) 
 		}
 
 		v.tested = v.tested || (err == nil && decides)
-		v.cause = cmp.Or(v.cause, found.Cause)
+		if decides && (v.cause == "" || v.cause == iam.CauseNotInDirectory) { // a directory that has the person knows more
+			v.cause = cmp.Or(found.Cause, v.cause)
+		}
 		if ok && decides {
 			return verdict{asked: true, right: true, askedAfter: v.askedAfter, provider: p, found: found}
 		}

@@ -20,7 +20,7 @@ func navigationFor(p pages.Page) *pages.Navigation {
 		n.Current = PathAccount
 	case pages.ManagedGroups, pages.ManagedGroup, pages.ConfirmGroupDeletion:
 		n.Current = PathGroups
-	case pages.People, pages.InvitePerson, pages.ManagedPerson, pages.ConfirmTask:
+	case pages.People, pages.InvitePerson, pages.ManagedPerson, pages.CorrectPerson, pages.ConfirmTask:
 		n.Current = PathPeople
 	case pages.Profile, pages.Data:
 		n.Current = PathProfile

@@ -145,7 +145,7 @@ func (s *Site) printSlip(ctx context.Context, q *Request, b *iam.Browser, page *
 	}
 
 	slip := pages.Slip{
-		Group:   page.Name,
+		Group:   strings.Join(i.Titles, ", "),
 		Note:    i.Note,
 		URL:     i.URL,
 		Code:    i.Code,

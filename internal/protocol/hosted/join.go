@@ -111,12 +111,13 @@ func (s *Site) enterShortCode(ctx context.Context, q *Request, b *iam.Browser) (
 
 func (s *Site) acceptInvitation(ctx context.Context, q *Request, b *iam.Browser, i accounts.OpenedInvitation) (reply *Reply, err error) {
 	page := pages.Join{
-		Form:     q.form(PathJoin),
-		Groups:   strings.Join(i.Groups, ", "),
-		Rules:    s.passwordRules(),
-		Name:     q.Form.Get(fieldDisplayName),
-		Username: q.Form.Get("username"),
-		Email:    q.Form.Get("email"),
+		Form:      q.form(PathJoin),
+		Groups:    strings.Join(i.Groups, ", "),
+		Rules:     s.passwordRules(),
+		Names:     q.newNames(),
+		Colleague: !i.Organization.IsZero(),
+		Username:  q.Form.Get("username"),
+		Email:     q.Form.Get("email"),
 	}
 	if i.Until != 0 {
 		page.Until = i.Until.Std()
@@ -181,16 +182,18 @@ func (s *Site) joinWithAccount(ctx context.Context, q *Request, b *iam.Browser, 
 
 // createGuest creates the account, or says what is wrong with the form.
 func (s *Site) createGuest(ctx context.Context, q *Request, i accounts.OpenedInvitation, page pages.Join) (iam.User, []pages.Fault, error) {
-	if faults := missing(q.Form, fieldDisplayName, "username", "password"); faults != nil {
+	if faults := append(missingName(page.Names, page.FirstField()), missing(q.Form, "username", "password")...); faults != nil {
 		return iam.User{}, faults, nil
 	}
 
 	guest := accounts.Guest{
-		Username: page.Username,
-		Name:     page.Name,
-		Email:    page.Email,
-		Password: q.Form.Get("password"),
-		Locale:   s.locale(q),
+		Username:  page.Username,
+		Name:      page.DisplayName,
+		FirstName: page.FirstName,
+		LastName:  page.LastName,
+		Email:     page.Email,
+		Password:  q.Form.Get("password"),
+		Locale:    s.locale(q),
 	}
 
 	user, err := s.Accounts.JoinAsNewcomer(ctx, q.From, i, guest)
@@ -199,13 +202,7 @@ func (s *Site) createGuest(ctx context.Context, q *Request, i accounts.OpenedInv
 		return user, fieldFaults(taken), err
 	}
 
-	faults := faultsOf(err, s.Now())
-	for n := range faults {
-		if faults[n].Field == fieldDisplayName {
-			faults[n].Code = pages.BadText
-		}
-	}
-
+	faults := explainNames(faultsOf(err, s.Now()))
 	if faults != nil {
 		err = nil
 	}

@@ -63,14 +63,7 @@ func (s *Site) organizationTitle(u iam.User) (string, error) {
 	o, _, err := state.Get(s.State, func(r *store.Reader) (iam.Organization, bool) {
 		return r.Organization(u.Organization)
 	})
-	return titleOf(o), err
-}
-
-func titleOf(o iam.Organization) string {
-	if o.Title == "" {
-		return o.Name
-	}
-	return o.Title
+	return o.Label(), err
 }
 
 // People lists and searches the accounts of an organization.
@@ -97,10 +90,11 @@ func (s *Site) People(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 
 	page := pages.People{
 		Form:         pages.Form{Action: PathPeople},
-		Organization: titleOf(a.organization),
+		Organization: a.organization.Label(),
 		Search:       search,
 		Total:        found.Total,
 		Invite:       PathInvite,
+		Deleted:      q.Query.Get(fieldChanged) == string(pages.Delete),
 	}
 	if number > 1 {
 		page.Previous = with(PathPeople, fieldSearch, search, fieldPage, strconv.Itoa(number-1))
@@ -130,10 +124,10 @@ func (s *Site) Invite(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 
 	page := pages.InvitePerson{
 		Form:         stampForm(pages.Form{Action: PathInvite}, s.Now()),
-		Organization: titleOf(a.organization),
+		Organization: a.organization.Label(),
 		MayMail:      s.Login.Mailer.Configured(),
 		Back:         PathPeople,
-		Name:         q.Form.Get(fieldDisplayName),
+		Names:        q.newNames(),
 		Username:     q.Form.Get("username"),
 		Email:        q.Form.Get("email"),
 		Mail:         q.Form.Has(fieldSendEmail),
@@ -157,11 +151,11 @@ func (s *Site) Invite(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 func (s *Site) createColleague(
 	ctx context.Context, q *Request, a administrator, page pages.InvitePerson,
 ) (iam.User, []pages.Fault, error) {
-	required := []string{fieldDisplayName, "username"}
+	required := []string{"username"}
 	if page.Mail {
 		required = append(required, "email")
 	}
-	if faults := missing(q.Form, required...); faults != nil {
+	if faults := append(missingName(page.Names, "first_name"), missing(q.Form, required...)...); faults != nil {
 		return iam.User{}, faults, nil
 	}
 
@@ -178,7 +172,7 @@ func (s *Site) createColleague(
 	user, _, err := s.Accounts.CreateColleague(ctx, origin, accounts.NewUser{
 		Username:      page.Username,
 		Email:         page.Email,
-		ProfileChange: iam.ProfileChange{DisplayName: &page.Name},
+		ProfileChange: iam.ProfileChange{FirstName: &page.FirstName, LastName: &page.LastName, DisplayName: &page.DisplayName},
 	}, a.caller.By.Permissions)
 	if err == nil {
 		return user, nil, nil
@@ -195,12 +189,9 @@ func (s *Site) createColleague(
 	}
 
 	for i, f := range faults {
-		switch {
-		case f.Field == fieldDisplayName:
-			faults[i].Code = pages.BadText
-		case f.Field == "username" && f.Code == pages.Unacceptable: // a system name, which breaks no rule of spelling
+		if f.Field == "username" && f.Code == pages.Unacceptable { // a system name, which breaks no rule of spelling
 			faults[i].Code = pages.Taken
 		}
 	}
-	return user, faults, nil
+	return user, explainNames(faults), nil
 }

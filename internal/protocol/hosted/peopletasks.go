@@ -34,6 +34,7 @@ type personTask struct {
 
 // personTasks are in the order of the page.
 var personTasks = []personTask{
+	{pages.Correct, access.UpdateUser, func(_ *store.Reader, _ iam.Organization, u iam.User) bool { return !u.Fed }},
 	{pages.CreateLink, access.CreateSetupLink, func(_ *store.Reader, _ iam.Organization, u iam.User) bool {
 		return u.Active && !u.OwnedByProvider() && u.OwningDirectory == ""
 	}},
@@ -54,6 +55,9 @@ var personTasks = []personTask{
 	{pages.Offboard, access.OffboardUser, func(r *store.Reader, _ iam.Organization, u iam.User) bool {
 		return !access.IsOffboarded(r, u)
 	}},
+	{pages.Delete, access.DeleteUser, func(r *store.Reader, _ iam.Organization, u iam.User) bool {
+		return access.IsUnused(r, u)
+	}},
 }
 
 func (t personTask) isAllowed(r *store.Reader, actor *access.Actor, o iam.Organization, u iam.User) bool {
@@ -69,7 +73,7 @@ func addressOfPerson(user iam.ID, more ...string) string {
 }
 
 func listedPerson(m access.Moment, o iam.Organization, u iam.User) pages.ListedPerson {
-	return pages.ListedPerson{
+	listed := pages.ListedPerson{
 		Person:        personOf(u),
 		URL:           addressOfPerson(u.ID),
 		Administrator: slices.Contains(o.Admins, u.ID),
@@ -78,6 +82,10 @@ func listedPerson(m access.Moment, o iam.Organization, u iam.User) pages.ListedP
 		Invited:       access.IsInvited(m, u),
 		NoAccess:      access.AdmitWithStrongestLogin(m, u, nil) != access.Admitted,
 	}
+	if u.ExpiresAt != 0 {
+		listed.Ends = u.ExpiresAt.Std()
+	}
+	return listed
 }
 
 // Person shows an organization's administrator one account, asks before each task, and carries it out.
@@ -87,12 +95,15 @@ func (s *Site) Person(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 		return nil, err
 	}
 
+	task := pages.PersonTask(q.value(fieldTask))
 	user, err := s.Accounts.PersonSeenBy(ctx, a.caller.By, q.value(fieldColleague))
+	if task == pages.Delete && iam.CodeOf(err) == iam.NotFound { // after a second tap, or the Back button
+		return redirect(PathPeople), nil
+	}
 	if err != nil {
 		return nil, err
 	}
 
-	task := pages.PersonTask(q.value(fieldTask))
 	if q.isPost() {
 		return s.carryOut(ctx, q, a, user, task)
 	}
@@ -102,7 +113,7 @@ func (s *Site) Person(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 		return nil, err
 	}
 	if slices.Contains(page.Tasks, task) { // the Back button can lead to a task that is done by now
-		return s.confirmTask(q, page, user, task)
+		return s.confirmTask(q, a, page, user, task)
 	}
 
 	page.Done = pages.PersonTask(q.Query.Get(fieldChanged))
@@ -185,7 +196,17 @@ func (s *Site) signInsOf(a administrator, u iam.User) (attempts []pages.SignInAt
 	return attempts, err
 }
 
-func (s *Site) confirmTask(q *Request, of pages.ManagedPerson, u iam.User, task pages.PersonTask) (*Reply, error) {
+func (s *Site) confirmTask(
+	q *Request, a administrator, of pages.ManagedPerson, u iam.User, task pages.PersonTask,
+) (*Reply, error) {
+	if task == pages.Correct {
+		page, err := s.correctionOf(a, u)
+		if err != nil {
+			return nil, err
+		}
+		return s.show(q, new(Reply), http.StatusOK, page)
+	}
+
 	form := of.Form
 	form.Hidden = append(form.Hidden, pages.Field{Name: fieldTask, Value: string(task)})
 
@@ -233,6 +254,11 @@ func (s *Site) doTask(
 	reply = redirect(addressOfPerson(u.ID, fieldChanged, string(task)))
 
 	switch task {
+	case pages.Correct:
+		return s.correct(ctx, q, a, u)
+	case pages.Delete:
+		reply.Location = with(PathPeople, fieldChanged, string(task))
+		reply.Index, err = s.Accounts.DeleteUser(ctx, target)
 	case pages.CreateLink:
 		return s.createLink(ctx, q, target)
 	case pages.RemoveFactors:

@@ -44,6 +44,9 @@ var customerRequests = []string{
 	`PATCH /api/v1/admin/users/$USER {"groups":["$GROUP"]}`,
 	`PATCH /api/v1/admin/users/$USER {"organization":"$ORG"}`,
 	`PATCH /api/v1/admin/users/$USER {"roles":["admin"]}`,
+	`PATCH /api/v1/admin/users/$USER {"last_name":"$NEW"}`,
+	`PATCH /api/v1/admin/users/$USER {"email":"$NEW@mail.example"}`,
+	`DELETE /api/v1/admin/users/$USER`,
 	`DELETE /api/v1/admin/users/$USER/sessions`,
 	`DELETE /api/v1/admin/users/$USER/factors`,
 	`POST /api/v1/admin/users {"username":"$NEW","without_password":true,"organization":"$ORG"}`,
@@ -133,6 +136,12 @@ func startCustomers(t *testing.T) *customers {
 		g, err := s.operator.CreateGroup(ctx, api.GroupSpec{Name: api.To(group)})
 		must(nil, err)
 		into["$GROUP"] = append(into["$GROUP"], g.ID)
+
+		unused, err := s.operator.CreateUser(ctx, api.CreateUserRequest{
+			Username: users[0] + "-invited", WithoutPassword: true, Organization: organization,
+		})
+		must(nil, err)
+		into["$USER"] = append(into["$USER"], unused.ID)
 
 		for _, name := range users {
 			u, err := s.operator.CreateUser(ctx, api.CreateUserRequest{

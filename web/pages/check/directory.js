@@ -40,7 +40,7 @@ export async function startDirectory() {
 		await ended;
 		await rm(folder, { recursive: true, force: true });
 	};
-	const write = (...lines) => execFileSync("ldapadd", ["-x", "-H", address, "-D", service, "-w", password], { ...options, input: `${lines.join("\n")}\n` });
+	const write = (...lines) => execFileSync("ldapadd", ["-x", "-H", address, "-D", service, "-w", password], { ...options, timeout: 30_000, input: `${lines.join("\n")}\n` });
 	for (const end = Date.now() + 60_000; ; await pause(100)) {
 		try {
 			write(`dn: ${base}`, "objectClass: domain", "dc: example");
@@ -57,6 +57,7 @@ export async function startDirectory() {
 		settings: { KEYSTONE_OUTBOUND_ALLOW: "127.0.0.1", KEYSTONE_OUTBOUND_CA: certificate },
 		provider: { kind: "ldap", name: "office", addresses: [address], base_dn: base, client_id: service, client_secret: password, sign_up: true },
 		add: (name, secret) => write(`dn: uid=${name},${base}`, "objectClass: inetOrgPerson", `uid: ${name}`, `cn: ${name}`, `sn: ${name}`, `mail: ${name}@example.com`, `userPassword: ${secret}`),
+		remove: (name) => write(`dn: uid=${name},${base}`, "changetype: delete"),
 		setPassword: (name, secret) => write(`dn: uid=${name},${base}`, "changetype: modify", "replace: userPassword", `userPassword: ${secret}`),
 	};
 }

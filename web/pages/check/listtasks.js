@@ -45,6 +45,26 @@ export const listTasks = ({ open, read, create }) => ({
 		await page.context().close();
 	},
 
+	async "add six people to a group that refuses three, and see which and why"() {
+		await create("organizations", { name: "vineyard" });
+		await create("groups", { name: "org/vineyard/Harvest" });
+		for (let i = 1; i <= 6; i++) {
+			await create("users", { username: `reaper${i}`, without_password: true, organization: i % 2 ? undefined : "vineyard" });
+		}
+		const page = await open({ path: "/users?search=reaper" });
+		await page.getByLabel("Select all").check();
+		await page.getByText("6 selected").waitFor();
+		page.quiet = true; // the browser logs each refusal
+		await confirm(page, "Add to a group", (question) => question.getByRole("radio", { name: "org/vineyard/Harvest" }).check());
+		await page.getByText("3 people added").waitFor();
+		const failures = await page.getByText("3 of 6 failed:").locator("..").getByRole("listitem").allTextContents();
+		expect("who failed", [...new Set(failures.join().match(/reaper\d/g))].toSorted().join(), "reaper1,reaper3,reaper5");
+		expect("the reason is named", failures.every((line) => /: .*organization/.test(line)), true);
+		expect("the members", (await read("/api/v1/admin/users?group=org/vineyard/Harvest")).total, 3);
+		await look(page, "a bulk action that partly failed");
+		await page.context().close();
+	},
+
 	async "find the setting for second factors, and see who would need one"() {
 		const page = await open({ path: "/settings" });
 		await page.getByLabel("Search settings").fill("second factor");

@@ -1,4 +1,4 @@
-// An organization's administrator invites, resets and off-boards a colleague: on a phone, without JavaScript and without a mail server.
+// An organization's administrator invites, corrects, resets and off-boards a colleague: on a phone, without JavaScript and without a mail server.
 // Usage: node organization.js KEYSTONE
 
 import { checkWidth, conclude, expect, launch, phone, photograph, report, signIn } from "./browser.js";
@@ -13,6 +13,30 @@ const cluster = await serve(process.argv[2], { names: ["a"] }).catch(async (erro
 
 const openPhone = () => browser.newPage({ viewport: phone, javaScriptEnabled: false });
 const page = await openPhone();
+
+async function patch(path, change) {
+	const headers = { Authorization: `Bearer ${cluster.admin.token}`, "Content-Type": "application/json" };
+	const answer = await fetch(`${cluster.url}/api/v1/admin/${path}`, { method: "PATCH", headers, body: JSON.stringify(change), signal: AbortSignal.timeout(30_000) });
+	expect(`the status of the change of ${path}`, answer.status, 200);
+}
+
+async function invite(fields) {
+	await page.click("#nav-people");
+	await page.click("#people-invite");
+	for (const [name, value] of Object.entries(fields)) {
+		await page.fill(`#${name}`, value);
+	}
+	await look("invite");
+	await page.click("#invite-submit");
+	return page.locator("#slip-link").textContent();
+}
+
+async function expectEnded(link) {
+	const stranger = await openPhone();
+	await stranger.goto(link);
+	await stranger.getByRole("heading", { name: "This link no longer works" }).waitFor();
+	await stranger.close();
+}
 
 // Axe needs JavaScript, so check.js examines the samples of these pages.
 async function look(name) {
@@ -35,23 +59,14 @@ const steps = {
 			await create(cluster, "organizations", { name: organization, title: `${organization.toUpperCase()} Ltd` });
 			await create(cluster, "users", { username, password, organization });
 		}
-		const headers = { Authorization: `Bearer ${cluster.admin.token}`, "Content-Type": "application/json" };
-		const answer = await fetch(`${cluster.url}/api/v1/admin/organizations/acme`, { method: "PATCH", headers, body: '{"admins":["kim"]}' });
-		expect("the status of the appointment", answer.status, 200);
+		await patch("organizations/acme", { admins: ["kim"] });
 	},
 
 	async "Kim invites Ana, and a reload leaves the link working"() {
 		await page.goto(`${cluster.url}/account`);
 		await signIn(page, "kim", password);
 		await page.getByText("Your account belongs to ACME Ltd.").waitFor();
-		await page.click("#nav-people");
-		await page.click("#people-invite");
-		await page.fill("#display_name", "Ana Silva");
-		await page.fill("#username", "ana");
-		await page.fill("#email", "ana.silva@acme.example");
-		await look("invite");
-		await page.click("#invite-submit");
-		const link = await page.locator("#slip-link").textContent();
+		const link = await invite({ first_name: "Ana", last_name: "Silva", username: "ana", email: "ana.silva@acme.example" });
 		await look("link");
 		await page.reload();
 		await page.getByText("You have already sent this form").waitFor();
@@ -66,6 +81,20 @@ const steps = {
 		await page.click("#search-submit");
 		await page.getByRole("link", { name: "Ana Silva" }).click();
 		await look("person");
+	},
+
+	async "Kim sees the operator's correction and an end date, and corrects the name of a used account"() {
+		await patch("users/ana", { last_name: "da Silva", expires_at: "2099-03-31T12:00:00Z" });
+		await page.reload();
+		await page.getByRole("heading", { name: "Ana da Silva" }).waitFor();
+		await page.locator("#person-state").getByText(/End date: .*2099/).waitFor();
+		expect("the buttons that delete a used account", await page.locator("#task-delete").count(), 0);
+		await page.click("#task-correct");
+		await page.fill("#first_name", "Anna");
+		expect("the fields for the address of a used account", await page.locator("#email").count(), 0);
+		await page.click("#task-submit");
+		await page.getByRole("heading", { name: "Anna da Silva" }).waitFor();
+		await look("person with an end date");
 	},
 
 	async "Kim makes a reset link"() {
@@ -84,6 +113,46 @@ const steps = {
 		await page.goBack();
 		await page.reload(); // the question is not asked again
 		await page.locator("#task-enable").waitFor();
+	},
+
+	async "Kim corrects the address of an invitation, which ends its link, and then deletes the account"() {
+		const mistyped = await invite({ first_name: "Ben", username: "ben", email: "ben@amce.example" });
+		await page.click("#person-back");
+		await page.click("#task-correct");
+		await page.fill("#email", "ben@acme.example");
+		await look("correction");
+		await page.click("#task-submit");
+		await page.locator("#person-state").getByText("ben@acme.example").waitFor();
+		await expectEnded(mistyped);
+
+		await page.click("#task-link");
+		await page.click("#task-submit");
+		const corrected = await page.locator("#slip-link").textContent();
+		await page.click("#person-back");
+		await page.click("#task-delete");
+		await look("deletion");
+		await page.click("#task-submit");
+		await page.getByText("The account was deleted.").waitFor();
+		expect("the people of Acme", await page.locator("#people li").count(), 2);
+		await expectEnded(corrected);
+	},
+
+	async "the page for joining has the company's name, and the newcomer's name can be corrected"() {
+		const { url } = await create(cluster, "invitations", { groups: ["org/acme"] });
+		const newcomer = await openPhone();
+		await newcomer.goto(url);
+		expect("its title", await newcomer.getByRole("heading", { level: 1 }).textContent(), "Join ACME Ltd");
+		for (const [name, value] of Object.entries({ first_name: "Cleo", last_name: "Mrtin", username: "cleo", password })) {
+			await newcomer.fill(`#${name}`, value);
+		}
+		await checkWidth(newcomer, "join");
+		await newcomer.click("#join-submit");
+		await newcomer.locator("#welcome").waitFor();
+		await newcomer.close();
+
+		await patch("users/cleo", { last_name: "Martin" });
+		await page.click("#nav-people");
+		await page.getByRole("link", { name: "Cleo Martin" }).waitFor();
 	},
 
 	async "Kim creates and deletes a group"() {

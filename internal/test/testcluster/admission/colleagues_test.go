@@ -152,6 +152,7 @@ func TestOrganizationAdministrators(t *testing.T) {
 		"shared group":         checkSharedGroup,
 		"foreign requests":     checkForeignRequests,
 		"invitation":           checkInvitePage,
+		"corrections":          checkCorrections,
 		"tasks on the pages":   checkPersonPage,
 		"list on the pages":    checkPeoplePage,
 		"groups on the pages":  checkOwnGroupPages,
@@ -264,6 +265,7 @@ func checkForeignRows(c *twoCompanies) {
 	c.wants(201, "kim", "POST /admin/groups", `{"name":"org/acme/Probe"}`)
 
 	for request, body := range map[string]string{
+		"DELETE /admin/users/NAME":                       "",
 		"GET /admin/users/NAME":                          "",
 		"PATCH /admin/users/NAME":                        `{"is_active":false}`,
 		"POST /admin/users/NAME/setup-link":              "{}",
@@ -370,7 +372,9 @@ func checkForeignRequests(c *twoCompanies) {
 	}
 
 	page := c.signIn("fay", "/account").Shows("Your account belongs to <bdi>acme Ltd</bdi>").Open(invitation.URL)
-	page.Submit("username", "fay-at-globex", "display_name", "Fay", "password", testcluster.Password)
+	page.Shows("Join <bdi>globex Ltd (Open)</bdi>")
+	page.Submit("username", "fay-at-globex", "first_name", "Fay", "last_name", "Wu", "password", testcluster.Password)
+	c.has(c.wants(200, "gus", "GET /admin/users/fay-at-globex", ""), `"last_name":"Wu"`)
 	c.has(c.wants(200, "gus", "GET /admin/users/fay-at-globex", ""), `"organization":"globex"`)
 }
 
@@ -387,6 +391,42 @@ func checkInvitePage(c *twoCompanies) {
 	page.Reload().Shows("You have already sent this form").Shows("Invited").Shows("task-link")
 	testcluster.NewBrowser(c.t, c.Cluster).Open(link).Submit("password", testcluster.Password)
 	c.signIn("hal", "/account").Shows("Your account belongs to")
+}
+
+func checkCorrections(c *twoCompanies) {
+	page := c.signIn("kim", "/account/people/invite")
+	page.Submit("username", "noa").Shows(`id="first_name-fault"`)
+	page.Submit("username", "noa", "first_name", "Noa", "last_name", "Lvy", "display_name", "Noa Lvy", "email", "noa@typo.example")
+	link := shownLink.FindStringSubmatch(page.Shows("slip-link").Page)[1]
+
+	noa := c.idIn(c.wants(200, "root", "PATCH /admin/users/noa", `{"last_name":"Levi"}`))
+	form := testcluster.Issuer + "/account/people/person?task=correct&colleague=" + noa
+	c.lacks(page.Open(form).Shows("Noa Levi").Page, "Lvy")
+	page.Submit("last_name", "Levy", "email", "gina@globex.example").Shows(`id="email-fault"`).Shows(`value="Levy"`)
+	page.Submit("last_name", strings.Repeat("x", 101), "email", "noa@typo.example").Shows(`id="last_name-fault"`)
+	c.lacks(c.wants(409, "kim", "PATCH /admin/users/noa", `{"email":"gina@globex.example"}`), "gina")
+	c.wants(403, "kim", "PATCH /admin/users/noa", `{"email":"noa@acme.example","is_verified":true}`)
+
+	page.Submit("last_name", "Levy", "email", "noa@typo.example").Shows("Noa Levy")
+	guest := testcluster.NewBrowser(c.t, c.Cluster).Open(link).Shows(`id="setup-submit"`)
+	page.Open(form).Submit("email", "noa@acme.example").Shows("noa@acme.example").Shows("Create a password link, so")
+	guest.Open(link).Shows("no longer works")
+
+	// The invitation is used while the form is open.
+	link = shownLink.FindStringSubmatch(task(page, noa, "link").Page)[1]
+	page.Open(form)
+	guest.Open(link).Submit("password", testcluster.Password)
+	page.Submit("email", "kim2@acme.example").Shows("Nothing was changed")
+	c.lacks(page.Open(form).Page, `name="email"`)
+	c.wants(403, "kim", "PATCH /admin/users/noa", `{"email":"NOA@acme.example"}`)
+	c.wants(403, "kim", "DELETE /admin/users/noa", "")
+	c.wants(200, "kim", "PATCH /admin/users/noa", `{"first_name":"Noah"}`)
+
+	c.wants(201, "kim", "POST /admin/users", `{"username":"ola"}`)
+	c.wants(200, "kim", "DELETE /admin/users/ola", "")
+	ola := c.idIn(c.wants(201, "kim", "POST /admin/users", `{"username":"ola"}`))
+	task(page, ola, "delete").Shows("The account was deleted.")
+	c.wants(404, "root", "GET /admin/users/ola", "")
 }
 
 // task opens the question about a task, and answers it.

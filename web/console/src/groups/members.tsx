@@ -1,7 +1,7 @@
 import { UserMinus, UserPlus } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
-import { api, call, must } from "../api/client";
+import { api, call, must, refusal } from "../api/client";
 import { allows } from "../api/may";
 import { localUserSource, organizationPeopleSource } from "../api/sources";
 import { Origin } from "../sites/origin";
@@ -13,7 +13,7 @@ import { useTyped } from "../ui/later";
 import { SelectionCount } from "../ui/list";
 import { Card } from "../ui/page";
 import { Picker } from "../ui/picker";
-import { Loaded, Note, Receipt } from "../ui/state";
+import { Loaded, Note } from "../ui/state";
 import { count, counted, exactly } from "../ui/time";
 import { termsOf } from "../users/memberships";
 import { ReasonField, reasonOf } from "../users/reason";
@@ -25,27 +25,30 @@ const movedEnds = (members?: number) => (members ? ` The end date changed for ${
 const limitedEnds = (end?: string) => (end ? ` The group limits memberships, so the new ones end on ${exactly(end)}.` : "");
 const expiringSooner = (people?: number) => (people ? ` For ${counted(people, "person", "people")}, the account expires before that date.` : "");
 
-// changeMembers takes a group's name or ID, and people's usernames or IDs.
-export async function changeMembers(id: string, { add, remove, until, reason }: { add?: string[]; remove?: string[]; until?: string; reason?: string }) {
-	const { added, removed, updated, expire_sooner, until: limitedEnd, effective } = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { add, remove, until, reason } }));
-	return <Receipt effective={effective}>{add ? `${counted(added, "person", "people")} added.${limitedEnds(limitedEnd)}${movedEnds(updated)}${expiringSooner(expire_sooner)}` : `${counted(removed, "person", "people")} removed.`}</Receipt>;
-}
-
 const mostMemberChanges = 1000; // that the server accepts in one request
 
-// changeManyMembers is for any number of people.
-export function changeManyMembers(id: string, users: User[], how: "add" | "remove", reason?: string) {
-	let total = 0;
-	return inBatches(users, {
+type Member = { key: string; name: string }; // key is a username or an ID
+
+export const asMember = (user: User): Member => ({ key: user.id, name: nameOf(user) });
+
+// changeMembers adds or removes any number of people. It leaves out those who are refused, and names them.
+export function changeMembers(group: string, how: "add" | "remove", people: Member[], terms: { until?: string; reason?: string } = {}) {
+	const total = { changed: 0, updated: 0, expiring: 0 };
+	let limitedEnd: string | undefined;
+	return inBatches(people, {
 		size: mostMemberChanges,
-		name: nameOf,
-		done: how === "add" ? `Added to ${id}` : `Removed from ${id}`,
+		name: ({ name }) => name,
+		done: how === "add" ? `Added to ${group}` : `Removed from ${group}`,
 		async change(batch) {
-			const answer = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { [how]: batch.map((user) => user.id), reason } }));
-			total += answer.added + answer.removed;
+			const answer = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id: group } }, body: { [how]: batch.map(({ key }) => key), ...terms } }));
+			total.changed += answer.added + answer.removed;
+			total.updated += answer.updated ?? 0;
+			total.expiring += answer.expire_sooner ?? 0;
+			limitedEnd ??= answer.until ?? undefined;
 			return answer;
 		},
-		summary: () => `${counted(total, "person", "people")} ${how === "add" ? "added" : "removed"}.`,
+		concernsAll: (error) => people.length === 0 || refusal(error)?.error === "not_found" || (refusal(error)?.details?.[0]?.field ?? "") in terms,
+		summary: () => `${counted(total.changed, "person", "people")} ${how === "add" ? "added" : "removed"}.${limitedEnds(limitedEnd)}${movedEnds(total.updated)}${expiringSooner(total.expiring)}`,
 	});
 }
 
@@ -76,7 +79,7 @@ export function Members({ group }: { group: Group }) {
 			</>
 		),
 		loss: (entered) => (entered.all("add").length > 0 ? { kind: "members", name: group.id, change: { add: entered.all("add") } } : undefined), // its roles may keep them from sites
-		run: (entered) => changeMembers(group.id, { add: entered.all("add"), until: entered.time("until"), reason: reasonOf(entered) }),
+		run: (entered) => changeMembers(group.name, "add", entered.all("add").map((name) => ({ key: name, name })), { until: entered.time("until"), reason: reasonOf(entered) }),
 	};
 	const remove: Action = {
 		label: "Remove from the group",
@@ -84,7 +87,7 @@ export function Members({ group }: { group: Group }) {
 		danger: true,
 		question: `Remove ${listed(marked.map(nameOf))} from ${group.name}? If they lose access to an application, their tokens for that application are revoked.`,
 		loss: { kind: "members", name: group.id, change: { remove: marked.map(({ id }) => id) } },
-		run: () => changeMembers(group.id, { remove: marked.map(({ id }) => id) }).finally(() => choose([])),
+		run: () => changeMembers(group.name, "remove", marked.map(asMember)).finally(() => choose([])),
 	};
 	return (
 		<Card title="Members" aside={<Link href={`/users?group=${encodeURIComponent(group.name)}`}>Show in the list of people</Link>}>

@@ -31,22 +31,33 @@ interface Batches<T> {
 	done: string; // labels the counter
 	change: (batch: T[]) => Promise<object | undefined>;
 	summary?: () => string; // in place of the names of the changed rows
+	concernsAll?: (error: unknown) => boolean; // such a refusal is about no row, and is thrown
 }
 
 // inBatches changes rows with a counter and a Stop button. A refusal doesn't stop the rest: the result names each one with its cause.
-export async function inBatches<T>(rows: T[], { size, name, done, change, summary }: Batches<T>): Promise<ReactNode> {
+// The server refuses a whole batch because of one row, so a refused batch is halved until those rows are found.
+export async function inBatches<T>(rows: T[], { size, name, done, change, summary, concernsAll }: Batches<T>): Promise<ReactNode> {
 	const changed: string[] = [];
 	const failed = new Map<string, string[]>(); // the names of the rows, by cause
 	let effective: Schemas["Effective"] | undefined;
 	const screen = location.href;
 	let leftScreen = false;
+	const batches = Array.from({ length: Math.ceil(rows.length / size) }, (_, i) => rows.slice(i * size, (i + 1) * size));
 	const { done: tried } = await runJob(done, rows.length, async (job) => {
-		const batch = rows.slice(job.done, job.done + size);
+		const batch = batches.shift() ?? [];
 		try {
 			const answer: { effective?: Schemas["Effective"] } | undefined = await patiently(() => change(batch));
 			effective = answer?.effective ? { ...answer.effective, pending_sites: allPending(effective?.pending_sites, answer.effective.pending_sites) } : effective;
 			changed.push(...batch.map(name));
 		} catch (error) {
+			if (job.done === 0 && concernsAll?.(error)) {
+				throw error;
+			}
+			if (batch.length > 1 && !unanswered(error)) {
+				const half = Math.ceil(batch.length / 2);
+				batches.unshift(batch.slice(0, half), batch.slice(half));
+				return { finished: false };
+			}
 			const problem = refusal(error);
 			const cause = problem?.details?.[0]?.message ?? problem?.error_description ?? "The server did not respond.";
 			failed.set(cause, [...(failed.get(cause) ?? []), ...batch.map(name)]);
@@ -72,7 +83,7 @@ export async function inBatches<T>(rows: T[], { size, name, done, change, summar
 					<ul>
 						{[...failed].map(([cause, names]) => (
 							<li key={cause}>
-								{size > 1 ? listed(names) : names.join(", ")}: {cause}
+								{names.join(", ")}: {cause}
 							</li>
 						))}
 					</ul>

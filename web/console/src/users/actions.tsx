@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import { call, must } from "../api/client";
 import { allowing } from "../api/may";
 import { groupSource, roleSource } from "../api/sources";
-import { changeManyMembers } from "../groups/members";
+import { asMember, changeMembers } from "../groups/members";
 import { onlyLocal } from "../sites/origin";
 import type { Action } from "../ui/action";
 import { eachRow, listed } from "../ui/bulk";
@@ -76,8 +76,8 @@ function bulkChanges(users: User[]): (Action | false)[] {
 	const members = (field: string) => (entered: Entered) => (entered.text("group") ? { kind: "members", name: entered.text("group"), change: { [field]: ids } } : undefined);
 	const roles = (field: string) => (entered: Entered) => (entered.text("role") ? { ...each(users), change: { [field]: [entered.text("role")] } } : undefined);
 	return [
-		{ label: "Add to a group", icon: UserPlus, question: `Put ${names} into a group. Those who are members already keep their end date.`, fields: withReason(group), loss: members("add"), run: (entered) => changeManyMembers(entered.text("group"), users, "add", reasonOf(entered)) },
-		{ label: "Remove from a group", icon: UserMinus, question: `Take ${names} out of a group.`, fields: group, loss: members("remove"), run: (entered) => changeManyMembers(entered.text("group"), users, "remove") },
+		{ label: "Add to a group", icon: UserPlus, question: `Put ${names} into a group. Those who are members already keep their end date.`, fields: withReason(group), loss: members("add"), run: (entered) => changeMembers(entered.text("group"), "add", users.map(asMember), { reason: reasonOf(entered) }) },
+		{ label: "Remove from a group", icon: UserMinus, question: `Take ${names} out of a group.`, fields: group, loss: members("remove"), run: (entered) => changeMembers(entered.text("group"), "remove", users.map(asMember)) },
 		{
 			label: "Add a role",
 			icon: ShieldPlus,

@@ -72,7 +72,7 @@ function ProfileFields({ user }: { user: User }) {
 			</div>
 			<div className="pair">
 				<Field label="Username" name="username" defaultValue={user.username} readOnly={!allows(user, "rename_user")} required />
-				<Field label="Name that others see" name="display_name" defaultValue={user.display_name} />
+				<Field label="Name that others see" name="display_name" defaultValue={user.display_name} hint={user.display_name ? "This is shown instead of the first and last name. Empty it to show those." : undefined} />
 			</div>
 			<Field label="Email" name="email" type="email" defaultValue={user.email} readOnly={!allows(user, "change_email")} hint={emailHint} onChange={({ target }) => setVerified({ ...verified, email: user.is_verified && target.value === user.email })} />
 			<Check label="The email address is confirmed" name="is_verified" hint={user.email_in_doubt ? "This address dates from before a recovery or a move between organizations. Confirm it only if it is the person's own, and nobody else can read it." : undefined} {...box("email")} />
