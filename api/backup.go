@@ -23,6 +23,8 @@ type BackupStatus struct {
 	KitCreatedAt time.Time `json:"kit_created_at,omitzero"` // When the latest recovery kit that has left the machines was created. Absent if there is none.
 	KitOutdated  string    `json:"kit_outdated,omitzero"`   // Why you need a new recovery kit. Absent if the kit is up to date.
 	CopiedAt     time.Time `json:"copied_at,omitzero"`      // When a backup with the current keys last left the machines. Absent if none has.
+	// Why scheduled or daily backups are failing, each cause with the name of its node. Absent if they work.
+	Failures []string `json:"failures,omitempty"`
 	// The fingerprint of the cluster secret. Absent while the secret is being changed.
 	SecretFingerprint string   `json:"secret_fingerprint,omitzero"`
 	Recipients        []string `json:"recipients,omitzero"` // The public keys of the backup schedule that this node follows.

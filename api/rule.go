@@ -9,6 +9,7 @@ const (
 	RuleEndpointScope      = "endpoint_scope"        // the token lacks the scope that every call of the endpoint needs
 	RuleClockWrong         = "clock_wrong"           // the node's clock is wrong, so it accepts administration only on its own machine
 	RuleBusy               = "busy"                  // the node is overloaded: send the request again after Retry-After
+	RuleNotStarted         = "not_started"           // the node could not begin an administrator's request, and has changed nothing
 	RuleNoEndpoint         = "no_endpoint"           // the node serves nothing at the path
 	RuleMaxMembership      = "max_membership"        // a membership would last longer than its group allows
 	RuleLockedDown         = "locked_down"           // only a recovery or a false alarm ends a lock-down

@@ -18,6 +18,8 @@ type Webhook struct {
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	// The HTTP status with which the receiver refused the events. Absent if there was no answer.
 	FailingStatus int `json:"failing_status,omitzero"`
+	// Why there was no answer, such as a refused connection or an untrusted certificate. Absent if the cause is not known.
+	FailingCause string `json:"failing_cause,omitzero"`
 	// The sequence number of the last event that was delivered or skipped.
 	Sequence  uint64    `json:"sequence"`
 	CreatedAt time.Time `json:"created_at"`
@@ -43,8 +45,10 @@ type Receiver struct {
 	// When the service stopped accepting events. Keystone keeps retrying until the events are delivered. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	// The HTTP status with which the service refused the events. Absent if there was no answer.
-	FailingStatus int       `json:"failing_status,omitzero"`
-	CreatedAt     time.Time `json:"created_at"`
+	FailingStatus int `json:"failing_status,omitzero"`
+	// Why there was no answer, such as a refused connection or an untrusted certificate. Absent if the cause is not known.
+	FailingCause string    `json:"failing_cause,omitzero"`
+	CreatedAt    time.Time `json:"created_at"`
 }
 
 // Receivers are all services that get security events.

@@ -169,7 +169,7 @@ func (r *readers) refusal() error {
 	case r.leases.disk.speed.slow():
 		return iam.Unavailable(10*time.Second, "The disk of this node is too slow, so the node has missed changes: check the disk, or ask another node.")
 	}
-	return iam.Unavailable(time.Second, "This node cannot reach the leader of the cluster, so it cannot know which tokens were revoked.")
+	return iam.Unavailable(time.Second, "This node cannot reach the leader of the cluster. More than half of the nodes may be down or cut off.")
 }
 
 func (r *readers) join(q *readQueue, how readMode) *batch {

@@ -132,7 +132,7 @@ func TestNoDifferencesWriteNothing(t *testing.T) {
 	checkOwnSpec(s, resources.Scopes(), "admin:users")
 	checkOwnSpec(s, resources.Providers(), "ldap", "google")
 	checkOwnSpec(s, resources.Webhooks(), hook)
-	checkOwnSpec(s, resources.Settings(), "")
+	checkOwnSpec(s, resources.Settings(""), "")
 
 	for _, path := range []string{"clients/orders", "clients/wiki", "clients/shop", "roles/admin", "scopes/admin:users"} {
 		got := s.do(s.public, call{method: "GET", path: v1 + "/admin/" + path}.as(root))

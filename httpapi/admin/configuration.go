@@ -114,7 +114,7 @@ func (a *API) dumpConfiguration(ctx context.Context, x *engine.Exchange, _ engin
 }
 
 func (a *API) applyConfiguration(ctx context.Context, x *engine.Exchange, r api.ApplyRequest) (api.Applied, error) {
-	caller := apply.Caller{Origin: x.Origin(), By: x.Caller.Permissions()}
+	caller := apply.Caller{Origin: x.Origin(), By: x.Caller.Permissions(), Host: x.RestrictableHost()}
 	if x.Caller.Claims != nil {
 		caller.ClientID = x.Caller.Claims.ClientID
 	}

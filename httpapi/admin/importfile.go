@@ -68,7 +68,7 @@ func (a *API) inviteImported(ctx context.Context, x *engine.Exchange, r api.Impo
 	}
 
 	links, next, err := a.Accounts.InviteImported(ctx, accounts.Target{
-		Ref:    x.Param("id"),
+		Ref:    x.Key("id"),
 		By:     by(x),
 		Origin: x.Origin(),
 	}, after, r.ExpiresIn)

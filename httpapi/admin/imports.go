@@ -184,7 +184,7 @@ func (a *API) imports(context.Context, *engine.Exchange, engine.Nothing) (api.Im
 }
 
 func (a *API) importState(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.ImportState, error) {
-	i, err := a.Accounts.ImportState(ctx, x.Param("id"))
+	i, err := a.Accounts.ImportState(ctx, x.Key("id"))
 	return a.describeImport(i), err
 }
 
@@ -226,7 +226,7 @@ func (a *API) importedRows(ctx context.Context, x *engine.Exchange, _ engine.Not
 		}
 	}
 
-	records, last, err := a.Accounts.ImportedRows(ctx, x.Param("id"), kind, after)
+	records, last, err := a.Accounts.ImportedRows(ctx, x.Key("id"), kind, after)
 	if err != nil {
 		return api.ImportedRows{}, err
 	}
@@ -254,7 +254,7 @@ func (a *API) importedRows(ctx context.Context, x *engine.Exchange, _ engine.Not
 }
 
 func (a *API) forgetImport(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {
-	index, err := a.Accounts.ForgetImport(ctx, accounts.Target{Ref: x.Param("id"), Origin: x.Origin()})
+	index, err := a.Accounts.ForgetImport(ctx, accounts.Target{Ref: x.Key("id"), Origin: x.Origin()})
 	x.Reflects(index)
 	return api.Message{Message: "Import forgotten successfully"}, err
 }

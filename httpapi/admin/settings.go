@@ -115,6 +115,9 @@ func (a *API) previewSettings(_ context.Context, x *engine.Exchange, r api.Chang
 	if err != nil {
 		return out, err
 	}
+	if err := settings.CheckReachable(now, next, x.RestrictableHost()); err != nil {
+		return out, err
+	}
 
 	err = a.State.Read(func(rd *store.Reader) error {
 		out = api.SettingsPreview{Changed: changed, Effects: doctor.PreviewMove(rd, x.Caller.Permissions(), now, next)}
@@ -127,7 +130,7 @@ func (a *API) previewSettings(_ context.Context, x *engine.Exchange, r api.Chang
 func (a *API) changeSettings(ctx context.Context, x *engine.Exchange, r api.ChangeSettingsRequest) (api.ClusterSettings, error) {
 	edit := editOf(x)
 	edit.Match = state.AnyVersion // the settings have no ETag
-	done, err := a.Resources.Settings().Update(ctx, edit, "", r)
+	done, err := a.Resources.Settings(x.RestrictableHost()).Update(ctx, edit, "", r)
 	if err != nil {
 		return api.ClusterSettings{}, err
 	}

@@ -167,9 +167,10 @@ func describeWebhook(s iam.Stream) api.Webhook {
 	return out
 }
 
-func (a *API) receivers(context.Context, *engine.Exchange, engine.Nothing) (out api.Receivers, err error) {
+func (a *API) receivers(ctx context.Context, _ *engine.Exchange, _ engine.Nothing) (out api.Receivers, err error) {
+	var signals []iam.Stream
 	err = a.Store.View(func(r *store.Reader) error {
-		signals := slices.DeleteFunc(r.Streams(), func(s iam.Stream) bool { return s.Kind == iam.StreamWebhook })
+		signals = slices.DeleteFunc(r.Streams(), func(s iam.Stream) bool { return s.Kind == iam.StreamWebhook })
 		out.Receivers = engine.Each(signals, func(s iam.Stream) api.Receiver {
 			client, _ := r.ClientByClientID(s.Client)
 			receiver := api.Receiver{
@@ -188,21 +189,34 @@ func (a *API) receivers(context.Context, *engine.Exchange, engine.Nothing) (out 
 		})
 		return nil
 	})
+
+	causes := a.Streams.Causes(ctx, signals...)
+	for i, s := range signals {
+		out.Receivers[i].FailingCause = causes[s.ID]
+	}
 	return out, err
 }
 
-func (a *API) webhooks(context.Context, *engine.Exchange, engine.Nothing) (out api.Webhooks, err error) {
+func (a *API) webhooks(ctx context.Context, _ *engine.Exchange, _ engine.Nothing) (out api.Webhooks, err error) {
+	var hooks []iam.Stream
 	err = a.Store.View(func(r *store.Reader) error {
-		hooks := slices.DeleteFunc(r.Streams(), func(s iam.Stream) bool { return s.Kind != iam.StreamWebhook })
-		out.Webhooks = engine.Each(hooks, describeWebhook)
+		hooks = slices.DeleteFunc(r.Streams(), func(s iam.Stream) bool { return s.Kind != iam.StreamWebhook })
 		return nil
 	})
+
+	out.Webhooks = engine.Each(hooks, describeWebhook)
+	causes := a.Streams.Causes(ctx, hooks...)
+	for i, hook := range hooks {
+		out.Webhooks[i].FailingCause = causes[hook.ID]
+	}
 	return out, err
 }
 
-func (a *API) webhook(_ context.Context, x *engine.Exchange, _ engine.Nothing) (api.Webhook, error) {
+func (a *API) webhook(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Webhook, error) {
 	hook, err := a.Resources.Webhooks().Get(x.Key("id"))
-	return applied(a, x, webhookAlone)(&resource.Plan[iam.Stream]{Row: hook}, err)
+	out, err := applied(a, x, webhookAlone)(&resource.Plan[iam.Stream]{Row: hook}, err)
+	out.FailingCause = a.Streams.Causes(ctx, hook)[hook.ID]
+	return out, err
 }
 
 func webhookAlone(_ *store.Reader, s iam.Stream, _ string) api.Webhook { return describeWebhook(s) }

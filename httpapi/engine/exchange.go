@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -150,7 +151,7 @@ func (x *Exchange) call(h handler) {
 
 	err := x.awaitServing()
 	if err != nil {
-		err = x.withClockAdvice(err)
+		err = x.explainNotServing(err)
 	} else if err = x.refuseEmptyInURL(); err == nil {
 		err = x.confirmMissing(x.settlePendingLimit(h(x)))
 	}
@@ -223,10 +224,17 @@ func (x *Exchange) worksWithAnyClock() bool {
 
 func (rt *Route) isAdministration() bool { return strings.HasPrefix(rt.Path, BasePath+"/admin/") }
 
-// withClockAdvice tells a remote administrator how to take access away although this node's clock is wrong.
-func (x *Exchange) withClockAdvice(refusal error) error {
-	if x.Operator || !x.Route.isAdministration() || iam.CodeOf(refusal) != iam.TemporarilyUnavailable || !x.ClockIsWrong() {
-		return refusal
+// explainNotServing tells an administrator that the request has changed nothing, because the same refusal can also follow a change.
+// If this node's clock is wrong, it tells a remote administrator how to take access away nevertheless.
+func (x *Exchange) explainNotServing(err error) error {
+	refusal, _ := RefusalOf(err)
+	if !x.Route.isAdministration() || refusal.Code != iam.TemporarilyUnavailable {
+		return err
+	}
+
+	if x.Operator || !x.ClockIsWrong() {
+		own := *refusal // the requests that waited together share the error
+		return own.Breaks(cmp.Or(own.Rule, iam.RuleNotStarted))
 	}
 	return iam.Unavailable(10*time.Second, "The clock of this node is wrong, so it can't tell whether your token has expired. Ask another node, "+
 		"or run the command on this node's machine without --url, for example keystone user lock-down NAME. That works with any clock.").Breaks(iam.RuleClockWrong)

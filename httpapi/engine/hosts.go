@@ -11,6 +11,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state/settings"
 )
 
 // wrongHost is the route of requests for a host that is not ours.
@@ -28,7 +29,7 @@ func (s *Server) checkHost(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 		switch allowed := s.allowedHosts(); {
 		case !hostStated(ctx):
 			malformed(ctx)
-		case len(allowed) == 0, isHealth(string(ctx.Path())), hostAllowed(allowed, string(ctx.Host())), isScrapeByAddress(ctx):
+		case len(allowed) == 0, isHealth(string(ctx.Path())), settings.HostAllowed(allowed, string(ctx.Host())), isScrapeByAddress(ctx):
 			h(ctx)
 		default:
 			unknown(ctx)
@@ -126,31 +127,4 @@ func isHealth(path string) bool {
 func isScrapeByAddress(ctx *fasthttp.RequestCtx) bool {
 	host := url.URL{Host: string(ctx.Host())}
 	return strings.TrimSuffix(string(ctx.Path()), "/") == "/metrics" && net.ParseIP(host.Hostname()) != nil
-}
-
-// hostAllowed tells whether the host matches the list, whose names and addresses are in lower case. ".example.org"
-// matches that name and its subdomains, and "*.example.org" matches only the subdomains.
-func hostAllowed(list []string, host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-
-	host = strings.TrimSuffix(strings.ToLower(strings.Trim(host, "[]")), ".")
-	if ip := net.ParseIP(host); ip != nil {
-		host = ip.String()
-	}
-
-	for _, entry := range list {
-		below := strings.TrimPrefix(entry, "*")
-		switch {
-		case host == entry:
-			return host != ""
-		case !strings.HasPrefix(below, "."):
-		case strings.HasSuffix(host, below) && len(host) > len(below):
-			return true
-		case below == entry && host == below[1:]:
-			return true
-		}
-	}
-	return false
 }

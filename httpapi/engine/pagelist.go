@@ -3,6 +3,7 @@ package engine
 import (
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -76,6 +77,9 @@ func (x *Exchange) OneOf(name string, values ...string) (string, error) {
 // Key returns a percent-decoded path parameter, for names that may contain any character, including a slash.
 func (x *Exchange) Key(name string) string {
 	raw := x.Param(name)
+	if raw == ".," || raw == "..," { // browsers remove "." and ".." from a path, so the console adds a comma to such a stored name
+		return strings.TrimSuffix(raw, ",")
+	}
 	if text, err := url.PathUnescape(raw); err == nil {
 		return text
 	}

@@ -50,7 +50,7 @@ type Config struct {
 	// AllowedOrigins are the origins of web pages that may call the API, in the form that browsers send. If the list is
 	// empty, no other origin may.
 	AllowedOrigins []string
-	// AllowedHosts are the hosts that requests may name; see hostAllowed. An empty list allows all hosts.
+	// AllowedHosts are the hosts that requests may name; see settings.HostAllowed. An empty list allows all hosts.
 	AllowedHosts []string
 	Now          func() iam.Time // returns the current time
 	// Leased is Cluster.Read without waiting: false unless this node holds a lease now. Nil: there is no short path, see short.go.

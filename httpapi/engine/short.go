@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
+	"github.com/keystone-auth/keystone/internal/state/settings"
 	"github.com/keystone-auth/keystone/internal/state/view"
 )
 
@@ -205,7 +206,7 @@ func (c *shortConn) acceptsHost(host []byte) bool {
 	if string(host) == c.host && slices.Equal(allowed, c.allowed) {
 		return true
 	}
-	if !validHost(host) || len(allowed) > 0 && !hostAllowed(allowed, string(host)) {
+	if !validHost(host) || len(allowed) > 0 && !settings.HostAllowed(allowed, string(host)) {
 		return false
 	}
 

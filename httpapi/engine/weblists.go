@@ -25,5 +25,13 @@ func (s *Server) allowedHosts() []string {
 	return s.View.WebLists().Hosts
 }
 
+// RestrictableHost returns the Host header, or nothing if the cluster's ALLOWED_HOSTS does not apply to this request.
+func (x *Exchange) RestrictableHost() string {
+	if x.Operator || x.server.AllowedHosts != nil {
+		return ""
+	}
+	return string(x.HTTP.Host())
+}
+
 // HasTrustedProxies tells whether the operator has named a proxy in front of this node.
 func (s *Server) HasTrustedProxies() bool { return len(s.trustedProxies()) > 0 }

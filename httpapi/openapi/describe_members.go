@@ -166,6 +166,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"allowed": true, "sequence": 1042,
 
 	"Webhook.title": "CRM", "WebhookSecret.title": "CRM", "WebhookSettings.title": "CRM", "Webhook.state": "active", "Receiver.state": "active", "Receiver.delivery": "push", "Receiver.failing_status": 503, "WebhookSecret.state": "active", "Webhook.failing_status": 503, "WebhookSecret.failing_status": 503,
+	"failing_cause": leftOut{}, "BackupStatus.failures": leftOut{},
 
 	"Provider.name": "google", "ProviderRequest.name": "google", "ProviderUpdate.name": "google", "Provider.kind": "google", "ProviderRequest.kind": "google", "title": "Google",
 	"domains": []string{"example.org"}, "button": false, "ProviderUpdate.issuer": leftOut{}, "idp": leftOut{}, "AccessPreviewRequest.create": leftOut{},

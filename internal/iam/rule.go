@@ -35,6 +35,7 @@ const (
 	RuleEndpointScope Rule = "endpoint_scope" // the token lacks the scope that every call of the endpoint needs
 	RuleClockWrong    Rule = "clock_wrong"    // the node can't tell whether an administrator's token has expired
 	RuleBusy          Rule = "busy"           // the node had no time for the request, and has changed nothing
+	RuleNotStarted    Rule = "not_started"    // the node could not begin an administrator's request, and has changed nothing
 	RuleNoEndpoint    Rule = "no_endpoint"    // the node serves nothing at the path
 	RuleLockedDown    Rule = "locked_down"    // only a recovery or a false alarm ends a lock-down
 	RuleEmpty         Rule = "empty"          // a value that selects or limits is empty

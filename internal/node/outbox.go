@@ -1,6 +1,10 @@
 package node
 
 import (
+	"context"
+	"time"
+
+	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/notify/mail"
 	"github.com/keystone-auth/keystone/internal/notify/outbox"
@@ -35,6 +39,16 @@ func (n *Node) sendStreams(memory *view.View, replica *state.State, sealer *secr
 		Now:   n.cluster.Now,
 		Log:   n.config.Logger,
 		Keys:  vault.Keys{State: replica, Sealer: sealer},
+	}
+
+	const problemsPath = "/delivery-problems"
+	cluster.Offer(n.cluster, problemsPath, s.OwnProblems)
+	s.AllProblems = func(ctx context.Context) []streams.Problem {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+
+		all, _ := askAllNodes(ctx, n, problemsPath, struct{}{}, s.OwnProblems)
+		return all
 	}
 
 	n.cluster.Lead(s.Run)

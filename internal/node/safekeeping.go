@@ -189,6 +189,7 @@ func (s *safekeeper) status(ctx context.Context) api.BackupStatus {
 		KitCreatedAt:      standing.KitCreated,
 		KitOutdated:       standing.KitProblem,
 		CopiedAt:          standing.Copied,
+		Failures:          standing.Failures,
 		SecretFingerprint: present.Fingerprint,
 		Recipients:        present.Recipients,
 		NodeSettings:      settings,

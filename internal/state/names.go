@@ -29,7 +29,7 @@ func (s *State) checkNewNames(ctx context.Context, cmd fsm.Command) error {
 			return refusal
 		}
 	}
-	return nil
+	return s.checkNewKey(ctx, cmd)
 }
 
 // name is a text by which people recognize something, with its field in the API.

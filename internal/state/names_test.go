@@ -2,6 +2,7 @@ package state_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -53,5 +54,30 @@ func TestStoredNamesKeepWorking(t *testing.T) {
 	u.LastName = u.Username
 	if _, err := s.Replica().Propose(t.Context(), fsm.Origin{}, &fsm.UpdateUser{User: u}); iam.CodeOf(err) != iam.ValidationError {
 		t.Errorf("the same text in another field: %v", err)
+	}
+}
+
+func TestNewKeysCanBePathSegments(t *testing.T) {
+	s := teststate.New(t)
+	for _, key := range []string{".", ".."} {
+		role := iam.Role{ID: iam.NewID(), Name: key}
+		for _, cmd := range []fsm.Command{
+			&fsm.CreateClient{Client: iam.Client{ClientID: key}},
+			&fsm.PutGroup{Group: iam.Group{Name: key}},
+			&fsm.PutRole{Role: role},
+			&fsm.PutScope{Scope: iam.Scope{Name: key}},
+			&fsm.ImportBatch{Source: key},
+		} {
+			_, err := s.Replica().Propose(t.Context(), fsm.Origin{}, cmd)
+			if got, _ := errors.AsType[*iam.Error](err); got == nil || len(got.Fields) != 1 || !strings.Contains(got.Fields[0].Message, "URL") {
+				t.Errorf("%q in %T: %v", key, cmd, err)
+			}
+		}
+
+		s.Must(t, &fsm.PutRole{Role: role}) // as an earlier release has stored it
+		role.Description = "Still in use"
+		if _, err := s.Replica().Propose(t.Context(), fsm.Origin{}, &fsm.PutRole{Role: role}); err != nil {
+			t.Errorf("a change of the stored role %q: %v", key, err)
+		}
 	}
 }

@@ -33,6 +33,7 @@ type Caller struct {
 	Origin   fsm.Origin
 	By       iam.Permissions
 	ClientID string // the client that the caller's token came from; it is never pruned
+	Host     string // by which the caller is connected; see settings.CheckReachable
 }
 
 // Run checks a whole configuration and then, unless it is a dry run, applies it. If nothing differs, nothing is written. A refusal is

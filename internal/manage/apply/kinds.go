@@ -20,7 +20,7 @@ import (
 func sections(s *resource.Service) []section {
 	return []section{
 		scopes(s), roles(s),
-		settingsSection{s.Settings()},
+		settingsSection{s.Settings("")},
 		infrastructureSection{s.DeclaredInfrastructure()},
 		providers(s), organizations(s), groups(s), clients(s), siteProfiles(s), sites(s), webhooks(s),
 		looksSection{},

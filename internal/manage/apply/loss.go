@@ -65,7 +65,7 @@ func previewables(s *resource.Service) map[string]previewable {
 		"scope":        {iam.ScopeWriteScopes, iam.ScopeAdminScopes, updateFromJSON(s.Scopes()), s.DeleteScope},
 		"site":         {iam.ScopeAdminCluster, iam.ScopeAdminCluster, updateFromJSON(site.Declared(s)), nil},
 		"site_profile": {iam.ScopeAdminCluster, iam.ScopeAdminCluster, updateFromJSON(site.DeclaredProfiles(s)), profileDeleter(s)},
-		"settings":     {iam.ScopeAdminCluster, iam.ScopeAdminCluster, updateFromJSON(s.Settings()), nil},
+		"settings":     {iam.ScopeAdminCluster, iam.ScopeAdminCluster, updateFromJSON(s.Settings("")), nil},
 	}
 }
 

@@ -39,7 +39,7 @@ func (s settingsSection) change(ctx context.Context, x *run) error {
 		x.note("The main cluster manages these settings, so their values in the file are ignored: %s.", strings.Join(fed, ", "))
 	}
 
-	p, err := s.Plan(ctx, x.caller.By, old, api.ChangeSettingsRequest{Settings: own})
+	p, err := x.service.Settings(x.caller.Host).Plan(ctx, x.caller.By, old, api.ChangeSettingsRequest{Settings: own})
 	if err != nil {
 		return err
 	}

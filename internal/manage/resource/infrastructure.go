@@ -35,7 +35,7 @@ func (s *Service) Infrastructure() Kind[iam.Settings, api.InfrastructureChange] 
 	}
 
 	return Kind[iam.Settings, api.InfrastructureChange]{
-		Find:    s.Settings().Find,
+		Find:    s.Settings("").Find,
 		Spec:    spec,
 		Plan:    s.planInfrastructure,
 		service: s,

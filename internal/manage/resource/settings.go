@@ -15,8 +15,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// Settings are one row, which every key finds.
-func (s *Service) Settings() Kind[iam.Settings, api.ChangeSettingsRequest] {
+// Settings are one row, which every key finds. requestHost is as in settings.CheckReachable.
+func (s *Service) Settings(requestHost string) Kind[iam.Settings, api.ChangeSettingsRequest] {
 	find := func(*store.Reader, string) (iam.Settings, bool) { return s.View.Settings(), true }
 	spec := func(_ *store.Reader, inForce iam.Settings) api.ChangeSettingsRequest {
 		values := map[string]*string{}
@@ -28,10 +28,14 @@ func (s *Service) Settings() Kind[iam.Settings, api.ChangeSettingsRequest] {
 		}
 		return api.ChangeSettingsRequest{Settings: values}
 	}
-	return Kind[iam.Settings, api.ChangeSettingsRequest]{Find: find, Spec: spec, Plan: s.planSettings, service: s}
+
+	plan := func(_ context.Context, by iam.Permissions, old iam.Settings, spec api.ChangeSettingsRequest) (*Plan[iam.Settings], error) {
+		return s.planSettings(by, old, spec, requestHost)
+	}
+	return Kind[iam.Settings, api.ChangeSettingsRequest]{Find: find, Spec: spec, Plan: plan, service: s}
 }
 
-func (s *Service) planSettings(_ context.Context, by iam.Permissions, old iam.Settings, spec api.ChangeSettingsRequest) (*Plan[iam.Settings], error) {
+func (s *Service) planSettings(by iam.Permissions, old iam.Settings, spec api.ChangeSettingsRequest, requestHost string) (*Plan[iam.Settings], error) {
 	switch {
 	case spec.Settings == nil:
 		return nil, iam.Invalid("settings", "must contain the names and new values of the settings to change")
@@ -79,7 +83,7 @@ func (s *Service) planSettings(_ context.Context, by iam.Permissions, old iam.Se
 	if len(changed) == 0 {
 		return p, nil
 	}
-	return p, s.permitSettings(by, old, next)
+	return p, cmp.Or(s.permitSettings(by, old, next), settings.CheckReachable(old, next, requestHost))
 }
 
 // confirmForSites gives the request a receipt if settings newer than version withdraw something from sites. The receipt

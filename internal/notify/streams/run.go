@@ -112,6 +112,7 @@ func (p parcel) empty() bool { return len(p.entries)+len(p.events) == 0 && p.ver
 func (d *delivery) run(ctx context.Context) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
+	defer d.problems.Delete(d.stream.ID)
 
 	for {
 		out, on, err := d.next()
@@ -245,6 +246,8 @@ func (d *delivery) receiverKind() string {
 
 // fail remembers a request that the receiver did not accept, and decides when it is sent again.
 func (d *delivery) fail(ctx context.Context, out parcel, err error) {
+	d.noteProblem(d.stream.ID, err)
+
 	answer, was := outbound.AnswerIn(err), d.pending
 	if d.failures == 0 {
 		d.Log.Warn("cannot deliver events to a receiver, will retry", "stream", d.stream.ID, "error", err,

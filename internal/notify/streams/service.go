@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -28,6 +29,10 @@ type Service struct {
 	Web   *outbound.Client
 	Now   func() iam.Time
 	Log   *slog.Logger
+	// AllProblems collects the OwnProblems of all nodes. It may be nil.
+	AllProblems func(context.Context) []Problem
+
+	problems sync.Map // a Problem by the ID of its stream
 }
 
 func streamOf(res fsm.Result, err error) (iam.Stream, uint64, error) {

@@ -328,6 +328,10 @@ func TestEachFinding(t *testing.T) {
 		{"webhook_failing " + iam.DerivedID("hook", "").String(), func(p *patient) {
 			p.tx.PutStream(iam.Stream{ID: iam.DerivedID("hook", ""), Kind: iam.StreamWebhook, Failing: 1})
 		}},
+		{"webhook_failing " + iam.DerivedID("gone", "").String(), func(p *patient) {
+			p.tx.PutStream(iam.Stream{ID: iam.DerivedID("gone", ""), Kind: iam.StreamWebhook, State: iam.StreamPaused, Failing: 1, Status: 410})
+			p.tx.PutStream(iam.Stream{ID: iam.DerivedID("hook", ""), Kind: iam.StreamWebhook, State: iam.StreamPaused, Failing: 1, Status: 500})
+		}},
 	} {
 		var got []string
 		for _, f := range examine(t, s, c.change) {

@@ -176,7 +176,11 @@ var warningTexts = []text{
 		emailsUnsent, advice, "Keystone could not send an invitation or other email to %d {user|users}.", "Check the mail server, then send new links to the users whose email has failed.",
 		"keystone user unsent-emails", "run/mail.html",
 	},
-	{webhookFailing, warning, "Keystone can't deliver events to %d {webhook|webhooks}.", "Fix the receiving servers. Keystone keeps undelivered events for a week.", "keystone webhook list", "commands.html"},
+	{
+		webhookFailing, warning, "Keystone can't deliver events to %d {webhook|webhooks}.",
+		"The list of webhooks shows each cause. Fix the receiving servers, and resume or delete the webhooks that have stopped. Keystone keeps undelivered events for a week.",
+		"keystone webhook list", "commands.html",
+	},
 	appsDriftText,
 	keysSuspendedText,
 	devicePasswordsSuspendedText,

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"math"
+	"net/http"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -106,7 +107,8 @@ func (e *examination) checkClients(r *store.Reader) {
 func (e *examination) checkWebhooks(r *store.Reader) {
 	var failing []string
 	for _, s := range r.Streams() {
-		if s.Kind == iam.StreamWebhook && (s.State == iam.StreamBehind || (s.State == iam.StreamOn && s.Failing != 0)) {
+		pausedByReceiver := s.State == iam.StreamPaused && s.Status == http.StatusGone
+		if s.Kind == iam.StreamWebhook && (s.State == iam.StreamBehind || pausedByReceiver || (s.State == iam.StreamOn && s.Failing != 0)) {
 			failing = append(failing, s.ID.String()) // its URL may contain a token
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // ParseList reads a JSON list, or a list with commas. An empty list is not nil, so that it can override another value.
@@ -96,4 +98,54 @@ func hostOf(v string) (string, error) {
 		return ip.String(), nil
 	}
 	return v, refuse(v != "*" && !allowedHostForm.MatchString(v))
+}
+
+// HostAllowed tells whether the host matches the list, whose names and addresses are in lower case. ".example.org"
+// matches that name and its subdomains, and "*.example.org" matches only the subdomains.
+func HostAllowed(list []string, host string) bool {
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		host = name
+	}
+
+	host = strings.TrimSuffix(strings.ToLower(strings.Trim(host, "[]")), ".")
+	if ip := net.ParseIP(host); ip != nil {
+		host = ip.String()
+	}
+
+	for _, entry := range list {
+		below := strings.TrimPrefix(entry, "*")
+		switch {
+		case host == entry:
+			return host != ""
+		case !strings.HasPrefix(below, "."):
+		case strings.HasSuffix(host, below) && len(host) > len(below):
+			return true
+		case below == entry && host == below[1:]:
+			return true
+		}
+	}
+	return false
+}
+
+// CheckReachable refuses a change after which ALLOWED_HOSTS would keep out the public URL, or the request that makes the change.
+// requestHost is that request's Host header. It is empty if the setting does not apply to the request.
+func CheckReachable(was, now iam.Settings, requestHost string) error {
+	hosts, _ := ParseHosts(now.Web.AllowedHosts) // Change has checked the value
+	if len(hosts) == 0 {
+		return nil
+	}
+
+	public, err := url.Parse(now.URL)
+	refusesPublicURL := err == nil && public.Host != "" && !HostAllowed(hosts, public.Host)
+	hostsChange := now.Web.AllowedHosts != was.Web.AllowedHosts
+
+	switch {
+	case hostsChange && requestHost != "" && !HostAllowed(hosts, requestHost):
+		return iam.Invalid("ALLOWED_HOSTS", "must include the host name by which you are connected to Keystone now. Otherwise Keystone would refuse your next request")
+	case hostsChange && refusesPublicURL:
+		return iam.Invalid("ALLOWED_HOSTS", "must include the host name of the public URL. Otherwise nobody could sign in")
+	case now.URL != was.URL && refusesPublicURL:
+		return iam.Invalid("KEYSTONE_PUBLIC_URL", "has a host name that Keystone refuses, so nobody could sign in. Add the name to ALLOWED_HOSTS first")
+	}
+	return nil
 }

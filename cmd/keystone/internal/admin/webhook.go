@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -56,15 +57,20 @@ func webhookListCommand() *cobra.Command {
 	return cmd
 }
 
-// webhookState returns a webhook's state. For an active webhook that is failing, it says how and since when.
+// webhookState returns a webhook's state. For a webhook that is failing, it says how and since when.
 func webhookState(hook api.Webhook) string {
+	since := hook.FailingSince.UTC().Format(time.DateTime + " UTC")
 	switch {
+	case hook.State == "paused" && hook.FailingStatus == http.StatusGone:
+		return "paused, because the receiver answered with status 410"
 	case hook.State != "active" || hook.FailingSince.IsZero():
 		return hook.State
+	case hook.FailingCause != "":
+		return "no answer since " + since + ": " + hook.FailingCause
 	case hook.FailingStatus == 0:
-		return "no answer since " + hook.FailingSince.UTC().Format(time.DateTime+" UTC")
+		return "no answer since " + since
 	}
-	return fmt.Sprintf("status %d since %s", hook.FailingStatus, hook.FailingSince.UTC().Format(time.DateTime+" UTC"))
+	return fmt.Sprintf("status %d since %s", hook.FailingStatus, since)
 }
 
 // printWebhook prints a webhook as a table. With --json, it prints answer instead.

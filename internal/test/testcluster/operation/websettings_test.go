@@ -53,7 +53,7 @@ func TestWebSettingsNeedNoRestartAndOwnValuesWin(t *testing.T) {
 	}{
 		{"KEYSTONE_TRUSTED_PROXIES", "127.0.0.0/8", http.MethodPost, "/oauth2/introspect", http.StatusOK},
 		{"ALLOWED_ORIGINS", origin, http.MethodOptions, "/api/v1/admin/settings", http.StatusNoContent},
-		{"ALLOWED_HOSTS", "other.example", http.MethodPost, "/oauth2/introspect", http.StatusBadRequest},
+		{"ALLOWED_HOSTS", "other.example,localhost", http.MethodPost, "/oauth2/introspect", http.StatusBadRequest},
 	} {
 		for _, value := range []*string{&row.value, nil} {
 			if _, err := own.Operator().ChangeSettings(t.Context(), map[string]*string{row.setting: value}); err != nil {
