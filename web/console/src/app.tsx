@@ -3,7 +3,7 @@ import { Menu, Search, X } from "lucide-react";
 import { useEffect, useRef, useState, useSyncExternalStore } from "react";
 import { Link, Redirect, Route, Switch, useLocation } from "wouter";
 import { base } from "./api/base";
-import { unanswered } from "./api/client";
+import { causeOf, unanswered } from "./api/client";
 import { useLive } from "./api/live";
 import { useMay } from "./api/may";
 import { grants, session } from "./api/session";
@@ -17,11 +17,13 @@ import { Note, Trouble } from "./ui/state";
 
 export function App() {
 	const own = useQuery({ queryKey: ["session"], queryFn: session, refetchOnWindowFocus: false });
-	if (own.isError && !own.data) {
-		return <Trouble error={own.error} again={() => own.refetch()} />;
-	}
 	if (!own.data) {
-		return <p className="unseen">Loading</p>;
+		return (
+			<main className="alone">
+				{own.isError ? <Trouble error={own.error} again={() => own.refetch()} /> : <p className="unseen">Loading</p>}
+				<Outage patience={0}>The console can't open at the moment.</Outage>
+			</main>
+		);
 	}
 	const { scopes } = own.data;
 	return <Shell permitted={screensFor(scopes)} />;
@@ -83,7 +85,7 @@ function Shell({ permitted }: { permitted: Screen[] }) {
 			</header>
 			<Sidebar screens={screens} open={menu} close={() => setMenu(false)} />
 			<main id="main" ref={main} tabIndex={-1}>
-				<Majority />
+				<Outage patience={1}>What you see may be out of date, and changes can't be saved.</Outage>
 				<Progress />
 				{may("read:cluster") && <Attention />}
 				<AreaNavigation screens={screens} />
@@ -99,17 +101,20 @@ function Shell({ permitted }: { permitted: Screen[] }) {
 	);
 }
 
-// Majority says once, above everything, that the screen may be out of date: each part of it keeps what it knew.
-function Majority() {
+// Outage says once, above everything, why Keystone does not answer: each part of the screen keeps what it knew.
+// patience is how often a request may fail before that.
+function Outage({ patience, children }: { patience: number; children: string }) {
 	const cache = useQueryClient().getQueryCache();
-	const waiting = useSyncExternalStore(
+	const cause = useSyncExternalStore(
 		(changed) => cache.subscribe(changed),
-		() => cache.findAll({ type: "active" }).some(({ state }) => state.fetchFailureCount > 1 && unanswered(state.fetchFailureReason)),
+		() => {
+			const failing = cache.findAll({ type: "active" }).find(({ state }) => state.fetchFailureCount > patience && unanswered(state.fetchFailureReason));
+			return failing && causeOf(failing.state.fetchFailureReason);
+		},
 	);
-	return waiting ? (
+	return cause ? (
 		<Note tone="bad">
-			<strong>Either Keystone is not responding, or more than half of its nodes are down.</strong> What you see may be out of date, and nothing can be
-			changed. This page reconnects automatically.
+			<strong>{children}</strong> {cause} This page reconnects automatically.
 		</Note>
 	) : null;
 }

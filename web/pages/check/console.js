@@ -254,7 +254,7 @@ const tasks = {
 		await page.getByRole("button", { name: "Open Monitoring" }).click();
 		await page.getByRole("button", { name: "Send a test" }).click();
 		await page.getByText("did not accept the test event").waitFor();
-		await page.getByText("has responded with status 500").waitFor();
+		await page.getByRole("dialog").getByText("has responded with status 500").waitFor();
 		status = 204;
 		await page.getByRole("button", { name: "Send a test" }).click();
 		await page.getByText("accepted the test event").waitFor();
@@ -334,11 +334,12 @@ const tasks = {
 		await page.getByLabel("Client secret").fill("a secret of GitLab");
 		await page.getByRole("button", { name: "Add provider" }).click();
 		await page.getByText("the provider's test failed").waitFor();
-		await page.getByRole("button", { name: "Add provider" }).click();
+		await page.getByRole("button", { name: "Add it turned off" }).click();
 		await page.getByText("/login/with/gitlab/callback").waitFor();
 		const signIn = async () => (await fetch(`${cluster.url}/login`)).text();
 		expect("the button is there at once", (await signIn()).includes("Continue with GitLab"), false);
 		await page.getByRole("button", { name: "Turn on" }).click();
+		await page.getByRole("button", { name: "Turn on anyway" }).click();
 		await page.getByRole("button", { name: "Turn off" }).waitFor();
 		expect("the button is there", (await signIn()).includes("Continue with GitLab"), true);
 		await page.getByRole("button", { name: "Turn off" }).click();

@@ -178,7 +178,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		await page.getByLabel("Roles for groups").fill("shop-agent=cn=helpdesk,dc=example,dc=org");
 		await page.getByRole("button", { name: "Add provider" }).click();
 		await page.getByText("the provider's test failed").waitFor();
-		await page.getByRole("button", { name: "Add provider" }).click();
+		await page.getByRole("button", { name: "Add it turned off" }).click();
 		await page.getByRole("button", { name: "Turn on" }).waitFor();
 		expect("the roles", (await read("/api/v1/admin/providers/ldap")).group_roles.join("|"), "shop-agent=cn=helpdesk,dc=example,dc=org");
 		await page.context().close();

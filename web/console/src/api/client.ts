@@ -1,7 +1,8 @@
 import { focusManager, MutationCache, QueryClient } from "@tanstack/react-query";
-import createFetch, { type Middleware } from "openapi-fetch";
+import createFetch, { defaultPathSerializer, type Middleware } from "openapi-fetch";
 import createQueries from "openapi-react-query";
 import { base } from "./base";
+import { beginSave, interruptSave, tallying } from "./outcome";
 import type { components, paths } from "./schema";
 import { forget, session } from "./session";
 import { forConsole } from "./wording";
@@ -27,8 +28,11 @@ const authorized: Middleware = {
 	},
 };
 
-export const call = createFetch<paths>({ baseUrl: base });
-call.use(authorized);
+// A browser removes the segments "." and ".." from a path. An imported or older row can have such a name, which the API also finds with a comma after it.
+const pathSerializer = (path: string, names: Record<string, unknown>) => defaultPathSerializer(path, names).replace(/\/\.\.?(?=\/|$)/g, "$&,");
+
+export const call = createFetch<paths>({ baseUrl: base, pathSerializer });
+call.use(authorized, tallying);
 
 export const api = createQueries(call);
 
@@ -48,6 +52,9 @@ export function unanswered(error: unknown): boolean {
 	return !problem || problem.error === "temporarily_unavailable";
 }
 
+// causeOf is the sentence that explains an error.
+export const causeOf = (error: unknown) => refusal(error)?.error_description ?? "The server is not responding. Check your connection.";
+
 const limited = (error: unknown) => refusal(error)?.error === "rate_limit_exceeded";
 
 const retry = (failures: number, error: unknown) => unanswered(error) || limited(error) || (failures < 1 && refusal(error)?.error === "invalid_token");
@@ -56,10 +63,20 @@ const retry = (failures: number, error: unknown) => unanswered(error) || limited
 const retryDelay = (failures: number, error: unknown) => (refusal(error)?.retry_after ?? 0) * 1000 || Math.min(500 * 2 ** failures, 4000);
 
 export const queries: QueryClient = new QueryClient({
-	mutationCache: new MutationCache({ onSuccess: () => void queries.invalidateQueries() }),
+	mutationCache: new MutationCache({
+		onMutate: (_variables, save) => beginSave(save),
+		onSuccess: () => void queries.invalidateQueries(),
+		onError: (error, _variables, _result, save) => {
+			if (unanswered(error)) {
+				interruptSave(save, error);
+				void queries.invalidateQueries(); // the screen then shows for how long the outage lasts, and afterwards what was saved
+			}
+		},
+	}),
+	// With the default networkMode, a browser that is offline would hold a change back without a word, and send it at some later time.
 	defaultOptions: {
-		queries: { retry, retryDelay, staleTime: 2000 },
-		mutations: { retry: (failures, error) => failures < 1 && refusal(error)?.error === "invalid_token" },
+		queries: { retry, retryDelay, staleTime: 2000, networkMode: "always" },
+		mutations: { networkMode: "always", retry: (failures, error) => failures < 1 && refusal(error)?.error === "invalid_token" },
 	},
 });
 

@@ -51,7 +51,11 @@ export function useLive(allowed: boolean): void {
 			} catch {
 				return later();
 			}
-			socket.onopen = () => (wait = pause);
+			let wasOpen = false;
+			socket.onopen = () => {
+				wasOpen = true;
+				wait = pause;
+			};
 			socket.onmessage = ({ data }) => {
 				const { sequence, event }: Schemas["LiveEvent"] = JSON.parse(data);
 				after = String(sequence);
@@ -62,6 +66,9 @@ export function useLive(allowed: boolean): void {
 			socket.onclose = ({ code }) => {
 				if (code === unauthorized) {
 					forget();
+				}
+				if (wasOpen && !over) {
+					look(); // an outage may have begun, which the screen must say
 				}
 				later();
 			};

@@ -54,6 +54,7 @@ export function Backups() {
 			<header className="title">
 				<h1>Backups</h1>
 			</header>
+			{may("admin:backup") && <Failures />}
 			{may("admin:backup") && (
 				<section className="card" aria-labelledby="make">
 					<header>
@@ -73,6 +74,16 @@ export function Backups() {
 			{may("read:audit") && <Made />}
 		</>
 	);
+}
+
+// Failures leaves an error of its request to the card of the recovery kit, which makes the same request.
+function Failures() {
+	const failures = api.useQuery("get", "/api/v1/admin/backup/status", {}).data?.failures;
+	return failures?.map((failure) => (
+		<Note key={failure} tone="bad">
+			Automatic backups are failing on the node {failure}
+		</Note>
+	));
 }
 
 function RecoveryKit() {

@@ -7,6 +7,7 @@ import { Check, Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
 import { Note, Trouble } from "../ui/state";
 import { counted } from "../ui/time";
+import { mayDiscard, useUnsaved } from "../ui/unsaved";
 import { EncodingChoice } from "./encoding";
 import { Report } from "./report";
 
@@ -41,6 +42,8 @@ export function UploadCard() {
 	};
 	const importing = sending.isPending && !sending.variables.dry;
 	const imported = report && !report.dry_run;
+	const hasChoices = Object.values(options).some(Boolean) && !(imported && report.finished);
+	useUnsaved(hasChoices);
 	const unknownStatus = refusal(sending.error)?.details?.some(({ field }) => field === "ignore_unknown_status");
 	const invalidText = refusal(sending.error)?.details?.some(({ field }) => field === "encoding");
 	const noHeader = !last && refusal(sending.error)?.details?.some(({ field }) => field === "columns");
@@ -56,8 +59,11 @@ export function UploadCard() {
 					name="content"
 					type="file"
 					hint="CSV, Excel, JSON, LDIF, htpasswd, or a file from Keycloak, Auth0 or Authelia, up to 16 MB. You see a preview first."
-					onClick={({ currentTarget }) => {
-						currentTarget.value = ""; // so that the same file, corrected, counts as a change
+					onClick={(event) => {
+						if (hasChoices && !mayDiscard()) {
+							return event.preventDefault();
+						}
+						event.currentTarget.value = ""; // so that the same file, corrected, counts as a change
 						setLast(undefined);
 						preview(undefined, {});
 					}}

@@ -1,9 +1,11 @@
 import { useQuery } from "@tanstack/react-query";
 import { TriangleAlert } from "lucide-react";
 import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
 import { base } from "../api/base";
 import { api, call, must, type Schemas } from "../api/client";
 import { counted, exactly } from "../ui/time";
+import { places } from "./findings";
 
 // From this difference on, in milliseconds, the codes of authenticator apps fail.
 const clockTolerance = 60_000;
@@ -66,6 +68,7 @@ export function Attention() {
 						{open && alerts.map(({ code, node, summary, remedy, manual, reported_by }) => (
 							<p key={`${code} ${node}`}>
 								<strong>{summary}</strong> {remedy} Found on {reported_by.join(", ")}. <a href={base + manual}>Read the manual</a>
+								{places[code] && <> · <Link href={places[code][1]}>{places[code][0]}</Link></>}
 							</p>
 						))}
 					</details>

@@ -17,10 +17,11 @@ const sites: [string, string] = ["See the sites", "/sites"];
 const thisSite: [string, string] = ["See this site", "/sites"];
 
 // places are where in the console a finding is dealt with. For the others there is a command, or the manual.
-const places: Record<string, [label: string, path: string]> = {
+export const places: Record<string, [label: string, path: string]> = {
 	addresses_unverified: ["See the people", "/users?state=unconfirmed"],
 	admin_without_second_factor: ["Require a second factor for the administrators' role", "/roles?search=admin"],
 	api_keys_suspended: ["Review the API keys", "/backups"],
+	backup_failing: ["See the cause", "/backups"],
 	backup_missing: ["Make a backup", "/backups"],
 	backup_not_copied: ["Download a backup", "/backups"],
 	backup_not_scheduled: ["Schedule backups", "/backups?tab=schedule"],

@@ -84,10 +84,10 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 			send={async (entered) => {
 				const limits = difference(readLimits(entered), defaultLimits);
 				const body = { kind, ...withFilterOrNone(settings(entered)), ...limits, name: entered.text("name") || kind, button: undefined, recheck: recheckUnlessDefault(kind, entered) };
-				const { works: enabled, offers_recheck: isOffered } = await testSettings(body, "To add the provider turned off, choose “Add provider” again.");
+				const passed = await testSettings(entered, body, "Add it turned off");
 				// A provider that fails the test has not said what it offers.
-				if (kind === "oidc" && entered.checked("recheck")) body.recheck = isOffered || !enabled || undefined;
-				return must(call.POST("/api/v1/admin/providers", { body: { ...body, enabled } }));
+				if (kind === "oidc" && entered.checked("recheck")) body.recheck = !passed || passed.offers_recheck || undefined;
+				return must(call.POST("/api/v1/admin/providers", { body: { ...body, enabled: Boolean(passed) } }));
 			}}
 		>
 			<Select label="Provider" name="kind" options={kinds} value={kind} onChange={(event) => setKind(event.target.value as Provider["kind"])} />
@@ -277,12 +277,12 @@ function EditProvider({ start, close }: { start: Versioned<Editable>; close: () 
 			cancel={close}
 			done={close}
 			read={(entered) => ({ ...settings(entered), ...readLimits(entered) })}
-			save={async (changed, version) => {
+			save={async (changed, version, entered) => {
 				const body = withFilterOrNone(changed);
-				if (enabled && (body.issuer || body.client_id || body.client_secret || body.saml_metadata)) {
-					await testSettings({ kind, ...body }, "To save the change anyway, choose “Save” again.", id);
-				}
 				await confirmLoss({ kind: "provider", name: id, change: body });
+				if (enabled && Object.keys(changed).length > 0) {
+					await testSettings(entered, { kind, ...body }, "Save anyway", id);
+				}
 				return must(call.PATCH("/api/v1/admin/providers/{id}", { params: { path: { id }, header: { "If-Match": version } }, body }));
 			}}
 		>
@@ -325,8 +325,11 @@ function ProviderSheet({ id, close }: { id: string; close: () => void }) {
 							{
 								label: provider.enabled ? "Turn off" : "Turn on",
 								icon: Power,
-								run: async () => {
-									await confirmLoss({ kind: "provider", name: provider.name, change: { enabled: !provider.enabled } }, "Turn off");
+								run: async (entered) => {
+									await confirmLoss({ kind: "provider", name: provider.name, change: { enabled: !provider.enabled } }, provider.enabled ? "Turn off" : "Turn on");
+									if (!provider.enabled) {
+										await testSettings(entered, { kind: provider.kind }, "Turn on anyway", id);
+									}
 									await must(call.PATCH("/api/v1/admin/providers/{id}", { ...path, body: { enabled: !provider.enabled } }));
 									return null;
 								},

@@ -1,4 +1,5 @@
 import { call, must, type Schemas } from "../api/client";
+import { type Entered, objection } from "../ui/form";
 import { Note } from "../ui/state";
 
 // testProvider tries a provider, and returns what came of each step. user is somebody to look up in a directory.
@@ -21,17 +22,16 @@ export async function testProvider(id: string, user?: string) {
 	return works ? result : <Note tone="warn">{result}</Note>;
 }
 
-let failed = ""; // the settings whose test has just failed
+// testSettings tries a provider's settings before they go live, and objects if the test fails. It returns nothing if somebody has
+// overruled that with the button anyway. provider is the one that the settings change, if any.
+export async function testSettings(entered: Entered, body: Schemas["ProviderRequest"], anyway: string, provider?: string) {
+	if (entered.isAnyway) {
+		return undefined;
+	}
 
-// testSettings tries a provider's settings before they are saved. If the test fails, it throws the problem with the advice.
-// If the same settings are sent again and still fail, it returns that result. provider is the one that they change, if any.
-export async function testSettings(body: Schemas["ProviderRequest"], advice: string, provider?: string): Promise<Schemas["ProviderTest"]> {
 	const result = await must(call.POST("/api/v1/admin/providers/test", { params: { query: { provider } }, body }));
-	const { works, problem } = result;
-	const settings = JSON.stringify([provider, { ...body, client_secret: undefined }, problem]);
-	if (!works && settings !== failed) {
-		failed = settings;
-		throw { error_description: `Nothing was saved yet, because the provider's test failed: ${problem}. ${advice}` };
+	if (!result.works) {
+		throw objection(`Nothing was saved yet, because the provider's test failed: ${result.problem}.`, anyway);
 	}
 	return result;
 }

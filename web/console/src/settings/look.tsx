@@ -14,6 +14,13 @@ type Look = Schemas["Look"] & { name?: string };
 const largest = 64 * 1024;
 const usualColor = "#284ea7";
 
+function faultOf({ size }: File): string | undefined {
+	if (size === 0) {
+		return "The file is empty.";
+	}
+	return size > largest ? "The file is larger than 64 KB." : undefined;
+}
+
 // useBrand returns the look of the pages where an application has none of its own.
 function useBrand(): Look | undefined {
 	const enabled = useMay()("read:cluster");
@@ -29,37 +36,37 @@ export function LookForm({ look, application, save }: { look: Look; application?
 	const fallback = application ? brand : undefined;
 	const [draft, setDraft] = useState(look);
 	const [start, setStart] = useState(look);
-	const [tooLarge, setTooLarge] = useState(false);
+	const [fault, setFault] = useState<string>();
 	const change = (changed: Partial<Look>) => setDraft((draft) => ({ ...draft, ...changed }));
 	// Only what was changed here is sent, so that somebody else's change stays.
 	const send = async () => {
-		if (tooLarge) {
-			throw invalid("logo", "nothing was saved. Choose a smaller file, or remove this one");
+		if (fault) {
+			throw invalid("logo", "nothing was saved. Choose another file, or remove this one");
 		}
 		await save(difference(draft, start));
 		setStart(draft);
 	};
 	const choose = async (file?: File) => {
-		setTooLarge(Boolean(file && file.size > largest));
-		if (file && file.size <= largest) {
+		setFault(file && faultOf(file));
+		if (file && !faultOf(file)) {
 			change({ logo: await base64Of(file) });
 		}
 	};
 	const removeLogo = (form: HTMLFormElement) => {
 		(form.elements.namedItem("logo") as HTMLInputElement).value = "";
-		setTooLarge(false);
-		change({ logo: tooLarge ? start.logo : "" });
+		setFault(undefined);
+		change({ logo: fault ? start.logo : "" });
 	};
 	return (
 		<div className="columns">
 			<Form submit="Save" send={send} success={isSame(draft, start) ? "Saved. People see the change the next time they sign in." : undefined}>
 				{!application && <Field label="Name of your organization" name="KEYSTONE_BRAND_NAME" placeholder="Keystone" value={draft.name} onChange={({ target }) => change({ name: target.value })} />}
 				<Field label="Logo" name="logo" type="file" accept="image/png,image/svg+xml" hint="PNG or SVG, at most 64 KB." onChange={({ target }) => choose(target.files?.[0])} />
-				{tooLarge && <Note tone="bad">The file is larger than 64 KB. Choose a smaller one.</Note>}
-				{(draft.logo || tooLarge) && (
+				{fault && <Note tone="bad">{fault} Choose another file.</Note>}
+				{(draft.logo || fault) && (
 					<div>
 						<button type="button" onClick={({ currentTarget }) => removeLogo(currentTarget.form!)}>
-							{tooLarge ? "Remove the file" : "Remove the logo"}
+							{fault ? "Remove the file" : "Remove the logo"}
 						</button>
 					</div>
 				)}

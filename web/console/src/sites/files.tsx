@@ -10,7 +10,7 @@ export const FileField = ({ label, hint }: { label: string; hint?: string }) => 
 export function contentOf(entered: Entered): Promise<string> {
 	const file = entered.file("content");
 	if (!file) {
-		throw invalid("content", "this file is empty");
+		throw invalid("content", "choose a file");
 	}
 	if (file.size > largest) {
 		throw invalid("content", "this file is too large. A site's feed file or report file is at most 23 MiB");

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "react";
 import { withoutReads } from "../api/client";
 import { PersonLoses, type Planned, WhoLoses } from "../api/loss";
 import type { Action } from "./action";
-import { Entered } from "./form";
+import { anywayOf, Entered } from "./form";
 import { type Menu, MenuChoices, choicesOf } from "./menu";
 import { ignoreHeldEnter } from "./repeat";
 import { Trouble } from "./state";
@@ -54,8 +54,8 @@ export function Actions({ actions, menus = [], done }: { actions: (Action | fals
 	const { draft, watching } = useDraft(ownForm);
 	useEffect(draft.forget, [draft, label]);
 	const running = useMutation({
-		mutationFn: ({ action, form }: { action: Action; form: HTMLFormElement }) => {
-			const entered = new Entered(form);
+		mutationFn: ({ action, form, isAnyway }: { action: Action; form: HTMLFormElement; isAnyway?: boolean }) => {
+			const entered = new Entered(form, isAnyway);
 			return action.danger ? withoutReads(() => action.run(entered)) : action.run(entered);
 		},
 		onSuccess: () => done?.(),
@@ -65,6 +65,7 @@ export function Actions({ actions, menus = [], done }: { actions: (Action | fals
 		},
 	});
 	const run = (action: Action, form: HTMLFormElement) => draft.send() && running.mutate({ action, form });
+	const anyway = anywayOf(running.error);
 	const begin = (action: Action, form: HTMLFormElement) => {
 		running.reset();
 		if (action.question) {
@@ -112,6 +113,11 @@ export function Actions({ actions, menus = [], done }: { actions: (Action | fals
 									{action.label}
 								</button>
 							))}
+							{anyway && (
+								<button type="button" onClick={() => draft.send() && running.mutate({ ...running.variables!, isAnyway: true })}>
+									{anyway}
+								</button>
+							)}
 							{offeredMenus.map((menu) => (
 								<button key={menu.label} type="button" className={menu.danger ? "danger" : undefined} disabled={running.isPending} onClick={() => ask(menu.label)}>
 									<menu.icon aria-hidden />

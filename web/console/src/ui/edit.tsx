@@ -132,7 +132,12 @@ export function EditForm<T extends object, R>({ start, latest, read, save, done,
 			return saved;
 		}
 
-		const now = await patiently(latest);
+		const now = await patiently(latest).catch(() => undefined);
+		if (!now) { // the change is saved, although the row can't be read at the moment
+			edit.restart({ row: { ...edit.base.row, ...sent } });
+			return saved;
+		}
+
 		const outcome = whatStayed(edit.base.row, sent, now.row);
 		edit.restart(now);
 		setStayed(outcome);

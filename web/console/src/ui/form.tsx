@@ -49,6 +49,7 @@ export function Form<T>({ submit, send, done, cancel, isSaved = () => true, succ
 		draft.forget();
 		cancel?.();
 	};
+	const anyway = isChanged ? undefined : anywayOf(sending.error); // after a change, the check has to run again
 	const details = refusal(sending.error)?.details ?? [];
 	const faults: Record<string, string> = {};
 	for (const { field, message } of details) {
@@ -78,7 +79,8 @@ export function Form<T>({ submit, send, done, cancel, isSaved = () => true, succ
 				event.preventDefault();
 				if (draft.send()) {
 					setChanged(false);
-					sending.mutate(new Entered(event.currentTarget));
+					const { submitter } = event.nativeEvent as SubmitEvent;
+					sending.mutate(new Entered(event.currentTarget, submitter?.dataset.anyway !== undefined));
 				}
 			}}
 		>
@@ -89,6 +91,11 @@ export function Form<T>({ submit, send, done, cancel, isSaved = () => true, succ
 				<button type="submit" className="primary" disabled={sending.isPending}>
 					{submit}
 				</button>
+				{anyway && (
+					<button type="submit" data-anyway>
+						{anyway}
+					</button>
+				)}
 				{cancel && (
 					<button type="button" onClick={discard}>
 						Cancel
@@ -127,10 +134,18 @@ function said(text: string): string {
 // invalid is a fault that the console finds itself, in the form in which the API tells one.
 export const invalid = (field: string, message: string) => ({ error_description: "Check what you have entered.", details: [{ field, message }] });
 
+// objection is a failed check that somebody may overrule, with a button that has the label anyway. See Entered.isAnyway.
+export const objection = (description: string, anyway: string) => ({ error_description: description, anyway });
+
+export const anywayOf = (error: unknown) => (error as { anyway?: string } | null)?.anyway;
+
 // Entered is what a form has.
 export class Entered {
 	private data: FormData;
-	constructor(private form: HTMLFormElement) {
+	constructor(
+		private form: HTMLFormElement,
+		readonly isAnyway = false, // the form was sent with the button that overrules an objection
+	) {
 		this.data = new FormData(form);
 	}
 	// labelOf is what a field is called.
@@ -192,7 +207,13 @@ export class Entered {
 	// file is undefined where none was chosen.
 	file(name: string): File | undefined {
 		const file = this.data.get(name);
-		return file instanceof File && file.size > 0 ? file : undefined;
+		if (!(file instanceof File) || !file.name) {
+			return undefined;
+		}
+		if (file.size === 0) {
+			throw invalid(name, "this file is empty");
+		}
+		return file;
 	}
 	// time is what a field for date and time says, as the API writes it. Undefined where it is empty.
 	time(name: string): string | undefined {

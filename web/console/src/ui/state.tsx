@@ -1,7 +1,8 @@
 import { CircleCheck, Info, TriangleAlert } from "lucide-react";
 import { createContext, type ReactNode, useContext } from "react";
 import { base } from "../api/base";
-import { refusal, type Schemas } from "../api/client";
+import { causeOf, refusal, type Schemas } from "../api/client";
+import { outcomeOf } from "../api/outcome";
 import { signedOut } from "../api/session";
 import { counted, exactly } from "./time";
 
@@ -38,9 +39,13 @@ export function Badges({ names, empty }: { names: string[]; empty?: string }) {
 // Trouble says what the API says, with the id by which the request can be found in the logs.
 export function Trouble({ error, again }: { error: unknown; again?: () => void }) {
 	const problem = refusal(error);
+	const outcome = outcomeOf(error);
 	return (
 		<Note tone="bad">
-			<p>{problem?.error_description ?? "The server is not responding. Check your connection."}</p>
+			<p>
+				{outcome && <strong>{outcome} </strong>}
+				{causeOf(error)}
+			</p>
 			{problem?.details && (
 				<ul>
 					{problem.details.map((detail) => (

@@ -3,7 +3,9 @@ import type { AroundNavHandler } from "wouter";
 
 // The console asks before it discards what somebody has entered: at a link, at the browser's Back button, and when the page is left.
 
-const drafts = new Set<Draft>();
+type Watched = Pick<Draft, "form" | "isSending" | "isUnsaved">;
+
+const drafts = new Set<Watched>();
 
 // contentOf leaves out order and empty fields, because lists of choices load late and change with each search.
 function contentOf(form: HTMLFormElement): string {
@@ -50,10 +52,21 @@ export function useDraft(form: RefObject<HTMLFormElement | null>) {
 	return { draft, watching: { onFocusCapture: draft.begin, onPointerDownCapture: draft.begin, onKeyDownCapture: draft.begin } };
 }
 
+// useUnsaved is useDraft for choices that a screen keeps outside a form.
+export function useUnsaved(isUnsaved: boolean): void {
+	useEffect(() => {
+		const draft = { form: { current: null }, isSending: false, isUnsaved };
+		drafts.add(draft);
+		return () => void drafts.delete(draft);
+	}, [isUnsaved]);
+}
+
+export const mayDiscard = () => confirm("Discard what you have entered? It is not saved yet.");
+
 // These parameters decide which forms a screen shows. Others, such as a search, leave the forms in place.
 const viewParameters = ["open", "new", "id", "kind", "tab"];
 
-function draftsEndedBy(from: URL, to: URL): Draft[] {
+function draftsEndedBy(from: URL, to: URL): Watched[] {
 	if (from.pathname !== to.pathname) {
 		return [...drafts];
 	}
@@ -68,7 +81,7 @@ function draftsEndedBy(from: URL, to: URL): Draft[] {
 function mayGo(from: URL, to: URL): boolean {
 	const ended = draftsEndedBy(from, to);
 	const leadsToResult = ended.some((draft) => draft.isSending);
-	return leadsToResult || !ended.some((draft) => draft.isUnsaved) || confirm("Discard what you have entered? It is not saved yet.");
+	return leadsToResult || !ended.some((draft) => draft.isUnsaved) || mayDiscard();
 }
 
 // askBeforeNavigating is for the router.

@@ -2,7 +2,7 @@ import { Link } from "wouter";
 import { base } from "../api/base";
 import { api } from "../api/client";
 import { Empty, Loaded } from "../ui/state";
-import { Delivery } from "./delivery";
+import { Delivery, Failure } from "./delivery";
 
 // Receivers are services that manage their streams themselves, by the Shared Signals Framework.
 export function Receivers() {
@@ -22,6 +22,7 @@ export function Receivers() {
 									<span>
 										<Link href={`/clients?open=${encodeURIComponent(receiver.client_id)}`}>{receiver.client_name || receiver.client_id}</Link>{" "}
 										<span className="quiet">{receiver.url || "polls for events"}</span>
+										<Failure of={receiver} />
 									</span>
 									<Delivery of={receiver} />
 								</li>

@@ -13,7 +13,7 @@ import { List } from "../ui/list";
 import { Facts, Sheet } from "../ui/sheet";
 import { Empty, Loaded, Note } from "../ui/state";
 import { exactly } from "../ui/time";
-import { Delivery } from "./delivery";
+import { Delivery, Failure, failureOf } from "./delivery";
 import { Receivers } from "./receivers";
 
 type Webhook = Schemas["Webhook"];
@@ -45,6 +45,7 @@ export function Webhooks() {
 								<span>
 									<strong>{nameOf(hook)}</strong>
 									<span className="narrow">{hook.title && hook.url}</span>
+									<Failure of={hook} />
 								</span>
 							</span>
 						),
@@ -155,15 +156,12 @@ function WebhookSheet({ id, close }: { id: string; close: () => void }) {
 
 function Details({ hook }: { hook: Webhook }) {
 	const may = useMay();
+	const failure = failureOf(hook);
 	return (
 		<>
-			{hook.state === "behind" && (
-				<Note tone="bad">This webhook has stopped. Its events waited for more than a week without being delivered, and the oldest have been deleted. Resume the webhook to send the remaining events.</Note>
-			)}
-			{hook.state === "active" && hook.failing_since && (
-				<Note tone="warn">
-					{hook.failing_status ? `The receiver has responded with status ${hook.failing_status}` : "The receiver has not responded"} since {exactly(hook.failing_since)}.
-					Keystone keeps trying for a week. No events are lost during that week.
+			{failure && (
+				<Note tone={hook.state === "active" ? "warn" : "bad"}>
+					{failure.cause} {failure.remedy}
 				</Note>
 			)}
 			<Facts
@@ -175,20 +173,20 @@ function Details({ hook }: { hook: Webhook }) {
 					["Created", exactly(hook.created_at)],
 				]}
 			/>
-			{may("admin:cluster") && <Replay id={hook.id} />}
+			{may("admin:cluster") && <Replay hook={hook} />}
 		</>
 	);
 }
 
 const hour = 3_600_000;
 
-// Replay sends events again that a receiver has lost.
-function Replay({ id }: { id: string }) {
+// Replay sends events again that a receiver has lost. That also resumes the webhook.
+function Replay({ hook: { id, state } }: { hook: Webhook }) {
 	return (
 		<details>
 			<summary>Send events again</summary>
 			<Form
-				submit="Send again"
+				submit={state === "active" ? "Send again" : "Resume and send again"}
 				success="Keystone is now sending the events, in their original order."
 				send={(entered) => must(call.POST("/api/v1/admin/webhooks/{id}/replay", { params: { path: { id } }, body: { from: new Date(Date.now() - entered.number("hours") * hour).toISOString() } }))}
 			>
