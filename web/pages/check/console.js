@@ -267,7 +267,7 @@ const tasks = {
 		}
 		expect("old events arrived", got.join("").includes("user.created"), true);
 		await page.getByRole("button", { name: "Pause" }).click();
-		await page.getByRole("button", { name: "Resume" }).waitFor();
+		await page.getByRole("button", { name: "Resume", exact: true }).waitFor();
 		await page.context().close();
 		receiver.close();
 	},
