@@ -28,6 +28,25 @@ async function saveAndClose(page) {
 }
 
 export const editTasks = ({ cluster, open, read, create }) => ({
+	async "limit a group's memberships, and give it for a reason"() {
+		await create("groups", { name: "Traders" });
+		const page = await open({ path: "/groups?open=Traders&tab=managers" });
+		await page.getByLabel("Require a second person").check();
+		await page.getByLabel("Longest membership").fill("0.5");
+		await save(card(page, "Managers"));
+		const group = await read("/api/v1/admin/groups/Traders");
+		expect("the options", `${group.require_second_person} ${group.max_membership}`, "true 43200");
+
+		const { id } = await create("users", { username: "trader", without_password: true });
+		await page.goto(`${cluster.url}/console/users?open=${id}&tab=access`);
+		const form = card(page, "Groups and roles");
+		await form.getByRole("checkbox", { name: "Traders" }).check();
+		await form.getByLabel("Reason").fill('Ticket "7"');
+		await save(form);
+		await page.goto(`${cluster.url}/console/users?open=${id}&tab=history`);
+		await page.getByText('“Ticket "7"”').first().waitFor();
+	},
+
 	async "keep somebody else's change of a nested field, and of one with its own notation"() {
 		const workload = { issuer: `https://${await deadEnd()}`, subject: "first" };
 		await create("clients", { client_id: "merged", name: "Merged", grant_types: ["client_credentials"], workload });
