@@ -163,6 +163,7 @@ check-console: build need-browser ## Use the console with Chromium as administra
 	$(if $(ARGS),,node web/pages/check/history.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/delegation.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/organization.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/mishaps.js bin/keystone)
 	$(if $(ARGS),,@$(NEED) ldapsearch openssl slapd)
 	$(if $(ARGS),,node web/pages/check/helpdesk.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)

@@ -130,3 +130,9 @@ func isEventFilter(s string) bool {
 	s, _ = strings.CutSuffix(s, "*")
 	return len(s) > 0 && len(s) <= 64 && !strings.ContainsFunc(s, func(r rune) bool { return r != '.' && r != '_' && (r < 'a' || r > 'z') })
 }
+
+// IsPausedByReceiver reports whether a webhook's receiver has stopped it by answering with status 410 (Gone).
+func (s Stream) IsPausedByReceiver() bool {
+	const statusGone = 410
+	return s.Kind == StreamWebhook && s.State == StreamPaused && s.Status == statusGone
+}

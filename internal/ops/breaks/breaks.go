@@ -46,6 +46,10 @@ var checks = []check{
 
 	// Limits
 	clientRatesAreBounded,
+
+	// Audit, reports and settings
+	groupsWithRequestsAreListed,
+	stoppedWebhooksAreFindings,
 }
 
 // Find returns the breaks that concern the cluster.

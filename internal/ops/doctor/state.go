@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"math"
-	"net/http"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -107,8 +106,7 @@ func (e *examination) checkClients(r *store.Reader) {
 func (e *examination) checkWebhooks(r *store.Reader) {
 	var failing []string
 	for _, s := range r.Streams() {
-		pausedByReceiver := s.State == iam.StreamPaused && s.Status == http.StatusGone
-		if s.Kind == iam.StreamWebhook && (s.State == iam.StreamBehind || pausedByReceiver || (s.State == iam.StreamOn && s.Failing != 0)) {
+		if s.Kind == iam.StreamWebhook && (s.State == iam.StreamBehind || s.IsPausedByReceiver() || (s.State == iam.StreamOn && s.Failing != 0)) {
 			failing = append(failing, s.ID.String()) // its URL may contain a token
 		}
 	}
