@@ -24,15 +24,10 @@ func TestRequestsAndStoppedWebhooksAreNamed(t *testing.T) {
 			t.Errorf("found %+v, want only the group Wiki", b)
 		}
 
-		paused := iam.Stream{Kind: iam.StreamWebhook, State: iam.StreamPaused}
-		paused.ID, paused.Name = iam.NewID(), "by-hand"
-		tx.PutStream(paused)
-
-		paused.ID, paused.Name = iam.NewID(), "gone"
-		paused.Status = http.StatusGone
-		tx.PutStream(paused)
-
-		if b := stoppedWebhooksAreFindings(Cluster{State: &tx.Reader}); b == nil || !slices.Equal(b.Concerns, []string{"gone"}) {
+		gone := iam.Stream{ID: iam.NewID(), Kind: iam.StreamWebhook, State: iam.StreamPaused, Status: http.StatusGone}
+		tx.PutStream(gone)
+		tx.PutStream(iam.Stream{ID: iam.NewID(), Kind: iam.StreamWebhook, State: iam.StreamPaused})
+		if b := stoppedWebhooksAreFindings(Cluster{State: &tx.Reader}); b == nil || !slices.Equal(b.Concerns, []string{gone.ID.String()}) {
 			t.Errorf("found %+v, want only the webhook that is gone", b)
 		}
 		return nil

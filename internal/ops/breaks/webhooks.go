@@ -11,7 +11,7 @@ func stoppedWebhooksAreFindings(c Cluster) *Break {
 
 	for _, stream := range c.State.Streams() {
 		if stream.IsPausedByReceiver() {
-			b.Concerns = append(b.Concerns, stream.Name)
+			b.Concerns = append(b.Concerns, stream.ID.String())
 		}
 	}
 	if len(b.Concerns) == 0 {
