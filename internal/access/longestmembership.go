@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/text/plural"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -52,5 +51,5 @@ func (l MembershipLimit) Check(until, now iam.Time) error {
 		return nil
 	}
 	return iam.Invalid("until", "must be %s or earlier, because the group %q limits memberships to %s",
-		l.Shorten(0, now).Std().Format(time.RFC3339), l.setBy, plural.Seconds(l.Seconds)).Breaks(iam.RuleMaxMembership)
+		l.Shorten(0, now).Std().Format(time.RFC3339), l.setBy, iam.SecondsText(l.Seconds)).Breaks(iam.RuleMaxMembership)
 }

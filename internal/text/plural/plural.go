@@ -13,16 +13,3 @@ func Count[N int | int64](n N, one, many string) string {
 
 // People returns a count of people, such as "1 person" or "3 people".
 func People(n int) string { return Count(n, "person", "people") }
-
-// Seconds writes a length of time in the largest unit that divides it, such as "90 days" or "36 hours".
-func Seconds(n int64) string {
-	switch {
-	case n%86_400 == 0:
-		return Count(n/86_400, "day", "days")
-	case n%3600 == 0:
-		return Count(n/3600, "hour", "hours")
-	case n%60 == 0:
-		return Count(n/60, "minute", "minutes")
-	}
-	return Count(n, "second", "seconds")
-}

@@ -82,7 +82,7 @@ func longestMembership(g api.Group) string {
 	if g.MaxMembership == 0 {
 		return ""
 	}
-	return plural.Seconds(g.MaxMembership)
+	return iam.SecondsText(g.MaxMembership)
 }
 
 // parseMaxMembership returns seconds.
