@@ -92,7 +92,8 @@ func TestSettings(t *testing.T) {
 	page := read(t, "../docs/configuration.md") + ofCommands
 	variable := regexp.MustCompile(`\bKEYSTONE_[A-Z_]+`)
 	if err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || strings.HasSuffix(path, ".go") || path == "sign.sh" { // which nodes never see
+		isAboutSigning := path == "sign.sh" || path == "DESIGN.md" // nodes never see these variables
+		if err != nil || entry.IsDir() || strings.HasSuffix(path, ".go") || isAboutSigning {
 			return err
 		}
 

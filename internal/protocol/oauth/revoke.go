@@ -253,7 +253,7 @@ func (c Caller) owns(t *token.Claims) bool {
 		return true
 	}
 	if c.Client != nil {
-		return t.ClientID == c.Client.ClientID
+		return t.ClientID == c.Client.ClientID || isTokenOfAPI(t, c.Client)
 	}
 	if c.Claims == nil {
 		return false
@@ -262,6 +262,12 @@ func (c Caller) owns(t *token.Claims) bool {
 		return t.ClientID == c.Claims.ClientID
 	}
 	return t.Type == token.TypeAccess && t.Subject == c.Claims.Subject
+}
+
+// isTokenOfAPI lets an API revoke the tokens that it receives. Otherwise it would get a success for a token that its
+// next introspection still accepts.
+func isTokenOfAPI(t *token.Claims, api *iam.Client) bool {
+	return api.IsAPI() && slices.ContainsFunc(t.Audience, func(audience string) bool { return slices.Contains(api.Audiences, audience) })
 }
 
 // Logout ends the caller's session, or all of the caller's sessions, and returns how many ended and
