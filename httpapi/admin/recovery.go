@@ -169,8 +169,8 @@ func (a *API) userSignIns(ctx context.Context, x *engine.Exchange, _ engine.Noth
 	out := api.UserSignIns{Partial: latest.Partial || refused.Partial}
 	err = a.Store.View(func(r *store.Reader) error {
 		actor := a.actor(r, x)
-		out.Events = audit.Events(r, actor.VisibleSignIns(latest.Entries))
-		if visible := actor.VisibleSignIns(refused.Entries); len(visible) > 0 {
+		out.Events = audit.Events(r, audit.VisibleSignIns(r, actor, user.ID, latest.Entries))
+		if visible := audit.VisibleSignIns(r, actor, user.ID, refused.Entries); len(visible) > 0 {
 			out.LastRefusal = &audit.Events(r, visible)[0]
 		}
 		return nil

@@ -49,6 +49,7 @@ type ListedPerson struct {
 
 	Administrator, Disabled, Offboarded, Invited bool
 	NoAccess                                     bool // although the account is enabled
+	NeedsLink                                    bool // the person has nothing to sign in with, and no link to choose it
 }
 
 // Names are the fields first_name, last_name and display_name of a form.
@@ -92,14 +93,14 @@ type ManagedPerson struct {
 	// Why tasks are missing:
 	Own, Protected, Limited bool
 
-	NeedsLink  bool // the person has nothing to sign in with, and no link to choose it
 	Unconfirms bool // using a link that wasn't mailed makes the address unconfirmed
 
 	CannotEnable bool // if the administrator disables the account, only the operator can enable it again
 
-	Done      PersonTask // a moment ago; CreateLink if the link was mailed
-	NotMailed bool
-	Faults    []Fault
+	Done        PersonTask // a moment ago; CreateLink if the link was mailed
+	NotMailed   bool
+	MailRefused bool // the reason for NotMailed
+	Faults      []Fault
 }
 
 // SignInAttempt is a sign-in, as somebody else than the account's owner sees it.
@@ -153,6 +154,7 @@ type organizationTexts struct {
 	SignIns, SignInsExplain, SignInFailed                             string
 
 	Invite, InviteExplain, Name, SendEmail, Mailed, NotMailed string
+	MailRefused, WithoutLink                                  string
 	LinkFor, ShownOnce, CodeFor, CodeExplain                  string
 
 	Correct, CorrectDone, DisplayNameHint, EmailHint, EmailFixed string
@@ -232,15 +234,15 @@ func (p ListedPerson) states(t *texts) (states []string) {
 		return append(states, o.NoAccess)
 	case p.Invited:
 		return append(states, o.Invited)
+	case p.NeedsLink:
+		return append(states, o.WithoutLink)
 	}
 	return states
 }
 
-// obstacle says why somebody whose account was enabled or corrected a moment ago can't sign in. It is "" if they can.
+// obstacle says why the person can't sign in, where the account's state leaves that open. Otherwise it is "".
 func (p ManagedPerson) obstacle(t *texts) string {
 	switch {
-	case p.Done != Enable && p.Done != Correct:
-		return ""
 	case p.NoAccess && p.Done == Enable:
 		return t.Organization.StillNoAccess
 	case p.NeedsLink && slices.Contains(p.Tasks, CreateLink):

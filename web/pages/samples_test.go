@@ -357,6 +357,18 @@ var samples = []sample{
 		"first_name last_name display_name username email send_email invite-submit people-back",
 	},
 	{
+		"managed-person-refused-mail",
+		ManagedPerson{
+			ListedPerson: ListedPerson{Person: lena, NeedsLink: true},
+			Form:         sent,
+			Tasks:        []PersonTask{CreateLink},
+			Back:         "/people",
+			NotMailed:    true,
+			MailRefused:  true,
+		},
+		"person-state not-mailed person-obstacle task-link",
+	},
+	{
 		"managed-person",
 		ManagedPerson{
 			ListedPerson: ListedPerson{Person: lena, Invited: true},

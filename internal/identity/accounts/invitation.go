@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/url"
-	"slices"
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -105,24 +104,42 @@ func (s *Service) CreateInvitation(ctx context.Context, n NewInvitation) (out Is
 	return out, err
 }
 
-// RevokeInvitation withdraws an invitation, if the caller may remove members from one of its groups. It returns the log index.
+// RevokeInvitation withdraws an invitation, and returns the log index.
 func (s *Service) RevokeInvitation(ctx context.Context, o fsm.Origin, by By, id iam.ID) (uint64, error) {
 	if err := s.State.ReadLatest(ctx, func(r *store.Reader) error {
 		i, _ := r.Invitation(id)
-		actor := s.actor(r, by)
-		if actor.SeesInvitation(i) && slices.ContainsFunc(i.Groups, func(id iam.ID) bool {
-			g, exists := r.Group(id)
-			return exists && access.MayActFor(actor, access.ChangeMembers, access.OfGroup(g)) == nil
-		}) {
-			return nil
-		}
-		return iam.Errorf(iam.NotFound, "The groups that you manage have no such invitation. The invitation may be used up, withdrawn or expired.")
+		return mayRevoke(r, s.actor(r, by), i)
 	}); err != nil {
 		return 0, err
 	}
 
 	res, err := s.State.Propose(ctx, o, &fsm.RevokeInvitation{ID: id})
 	return res.Index, err
+}
+
+// mayRevoke allows everybody who may remove members from one of the invitation's groups, or invite people to it. The
+// group of a whole organization allows only the latter. A caller who can list the invitation is never told that it is gone.
+func mayRevoke(r *store.Reader, actor *access.Actor, i iam.Invitation) error {
+	var refusal error = iam.Errorf(iam.NotFound, "The groups that you manage have no such invitation. The invitation may be used up, withdrawn or expired.")
+	if !actor.SeesInvitation(i) {
+		return refusal
+	}
+
+	for _, id := range i.Groups {
+		g, exists := r.Group(id)
+		if !exists {
+			continue
+		}
+
+		err := access.MayActFor(actor, access.ChangeMembers, access.OfGroup(g))
+		if err == nil || access.MayActFor(actor, access.InviteMembers, access.OfGroup(g)) == nil {
+			return nil
+		}
+		if access.MayListMembers(actor, g) {
+			refusal = err
+		}
+	}
+	return refusal
 }
 
 // OpenedInvitation is what the holder of an invitation may know about it.

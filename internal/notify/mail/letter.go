@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
 	"github.com/keystone-auth/keystone/internal/state"
+	"github.com/keystone-auth/keystone/store"
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
@@ -63,9 +65,22 @@ func (w Writer) Lifetime(purpose iam.EmailTokenPurpose) string {
 // Tell queues a letter, if email can be sent. The values come in pairs, as for pages.Fill. It waits for the disk, so
 // the response to an anonymous request must not wait for it: see Answer.
 func (w Writer) Tell(letter pages.Letter, values ...string) {
-	if w.canSend() {
+	if w.canSend() && !w.mayReachStranger() {
 		w.newDelivery(letter, values).post()
 	}
+}
+
+// mayReachStranger tells whether the account is an unused invitation with an unconfirmed address, which may be mistyped.
+// Such an account has no holder to warn.
+func (w Writer) mayReachStranger() bool {
+	if w.user.Verified || w.user.LastLogin != 0 {
+		return false
+	}
+
+	_, isUnused, err := state.Get(w.letters.State, func(r *store.Reader) (iam.User, bool) {
+		return w.user, access.IsUnused(r, w.user)
+	})
+	return isUnused && err == nil
 }
 
 // Answer is Tell for a letter that anybody can ask for. Call it from a job of Mailer.Later.

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
+	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 	"github.com/keystone-auth/keystone/web/pages"
 )
@@ -66,7 +67,7 @@ func (s *Site) changeManagedGroup(ctx context.Context, q *Request, b *iam.Browse
 	switch {
 	case q.Form.Has(fieldPeople):
 		page.Note, page.People, page.InviteTerm = q.Form.Get("note"), q.Form.Get(fieldPeople), q.term()
-		return s.printSlip(ctx, q, b, page)
+		return s.printSlip(ctx, q, b, group, page)
 	case q.Form.Has(fieldWithdraw):
 		change = pages.InvitationWithdrawn
 		if reply.Index, err = s.Accounts.RevokeInvitation(ctx, q.by(b), asManager(b), q.formID(fieldWithdraw)); iam.CodeOf(err) == iam.NotFound {
@@ -115,7 +116,7 @@ func (s *Site) addMember(
 }
 
 // printSlip creates an invitation to the group, and shows its secrets.
-func (s *Site) printSlip(ctx context.Context, q *Request, b *iam.Browser, page *pages.ManagedGroup) (*Reply, error) {
+func (s *Site) printSlip(ctx context.Context, q *Request, b *iam.Browser, group iam.ID, page *pages.ManagedGroup) (*Reply, error) {
 	people, err := strconv.Atoi(strings.TrimSpace(page.People))
 	if err != nil || people < 1 {
 		return nil, iam.Invalid("max_uses", "must be a number")
@@ -131,8 +132,13 @@ func (s *Site) printSlip(ctx context.Context, q *Request, b *iam.Browser, page *
 		return nil, err
 	}
 
+	g, _, err := state.Get(s.State, func(r *store.Reader) (iam.Group, bool) { return r.Group(group) })
+	if err != nil {
+		return nil, err
+	}
+
 	i, err := s.Accounts.CreateInvitation(ctx, accounts.NewInvitation{
-		Groups:    []string{page.Name},
+		Groups:    []string{g.Name},
 		Note:      page.Note,
 		MaxUses:   people,
 		Until:     until,
@@ -186,7 +192,7 @@ func (s *Site) describeManagedGroup(r *store.Reader, q *Request, b *iam.Browser,
 		return iam.Errorf(iam.NotFound, "This group does not exist, or you don't manage it.")
 	}
 
-	page.Name, page.Limit = g.Name, s.termLimit(r, id)
+	page.Name, page.Limit = groupTitle(r, id), s.termLimit(r, id)
 	page.MayAdd = access.MayActFor(actor, access.AddMembers, access.OfGroup(g)) == nil
 	page.MayInvite = access.MayInvite(actor, iam.Invitation{Groups: []iam.ID{id}}) == nil
 	if !g.Organization.IsZero() { // the invited people become colleagues, not visitors

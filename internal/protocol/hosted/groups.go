@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -29,6 +30,11 @@ func asManager(b *iam.Browser) accounts.By {
 
 func (s *Site) moment(r *store.Reader) access.Moment {
 	return access.Moment{State: r, Now: s.Now()}
+}
+
+// groupTitle names a group as its invitations do.
+func groupTitle(r *store.Reader, id iam.ID) string {
+	return strings.Join(access.GroupTitles(r, []iam.ID{id}), "")
 }
 
 // formID returns the id in a field of the form. A text that is no id gives the zero id, which no row has.
@@ -200,7 +206,7 @@ func (s *Site) describeManagedGroups(r *store.Reader, b *iam.Browser, page *page
 	page.MayCreate = actor.Agent().Kind == iam.AgentAdministrator
 	for _, g := range groups {
 		page.Groups = append(page.Groups, pages.GroupLink{
-			Name:        g.Name,
+			Name:        groupTitle(r, g.ID),
 			Description: g.Description,
 			URL:         with(PathGroups, fieldGroup, g.ID.String()),
 		})
@@ -214,7 +220,7 @@ func (s *Site) describeManagedGroups(r *store.Reader, b *iam.Browser, page *page
 		c, _ := r.Client(a.Client)
 		page.Requests = append(page.Requests, pages.WaitingRequest{
 			ID:         a.ID.String(),
-			Group:      g.Name,
+			Group:      groupTitle(r, g.ID),
 			App:        c.Name,
 			Reason:     a.Reason,
 			Person:     personOf(u),

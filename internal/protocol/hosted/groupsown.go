@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/internal/text/typed"
+	"github.com/keystone-auth/keystone/store"
 	"github.com/keystone-auth/keystone/web/pages"
 )
 
@@ -89,8 +90,13 @@ func (s *Site) deleteGroup(ctx context.Context, q *Request, b *iam.Browser) (*Re
 
 	page := pages.ConfirmGroupDeletion{
 		Form: q.form(PathGroups),
-		Name: g.Name,
 		Back: with(PathGroups, fieldGroup, g.ID.String()),
+	}
+	if err := s.State.Read(func(r *store.Reader) error {
+		page.Name = groupTitle(r, g.ID)
+		return nil
+	}); err != nil {
+		return nil, err
 	}
 	if !q.isPost() {
 		return s.show(q, new(Reply), http.StatusOK, page)

@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -18,7 +19,7 @@ import (
 const (
 	fieldColleague = "colleague"  // their id
 	fieldTask      = "task"       // a pages.PersonTask
-	fieldNotMailed = "not_mailed" // in the address: the mail server has not accepted the link
+	fieldNotMailed = "not_mailed" // in the address: the iam.DeliveryProblem of a link that was not mailed
 )
 
 const maxShownSignIns = 20
@@ -35,9 +36,7 @@ type personTask struct {
 // personTasks are in the order of the page.
 var personTasks = []personTask{
 	{pages.Correct, access.UpdateUser, func(_ *store.Reader, _ iam.Organization, u iam.User) bool { return !u.Fed }},
-	{pages.CreateLink, access.CreateSetupLink, func(_ *store.Reader, _ iam.Organization, u iam.User) bool {
-		return u.Active && !u.OwnedByProvider() && u.OwningDirectory == ""
-	}},
+	{pages.CreateLink, access.CreateSetupLink, func(_ *store.Reader, _ iam.Organization, u iam.User) bool { return takesLink(u) }},
 	{pages.RemoveFactors, access.RemoveFactors, func(r *store.Reader, _ iam.Organization, u iam.User) bool {
 		return u.Active && (len(r.FactorsOf(u.ID)) > 0 || access.NeedsFactorCode(r, u))
 	}},
@@ -59,6 +58,8 @@ var personTasks = []personTask{
 		return access.IsUnused(r, u)
 	}},
 }
+
+func takesLink(u iam.User) bool { return u.Active && !u.OwnedByProvider() && u.OwningDirectory == "" }
 
 func (t personTask) isAllowed(r *store.Reader, actor *access.Actor, o iam.Organization, u iam.User) bool {
 	if t.action == "" {
@@ -82,6 +83,7 @@ func listedPerson(m access.Moment, o iam.Organization, u iam.User) pages.ListedP
 		Invited:       access.IsInvited(m, u),
 		NoAccess:      access.AdmitWithStrongestLogin(m, u, nil) != access.Admitted,
 	}
+	listed.NeedsLink = !listed.Invited && takesLink(u) && access.SignInObstacle(m.State, u, m.Now) == access.NoFirstFactor
 	if u.ExpiresAt != 0 {
 		listed.Ends = u.ExpiresAt.Std()
 	}
@@ -118,6 +120,7 @@ func (s *Site) Person(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 
 	page.Done = pages.PersonTask(q.Query.Get(fieldChanged))
 	page.NotMailed = q.Query.Has(fieldNotMailed)
+	page.MailRefused = q.Query.Get(fieldNotMailed) == string(iam.MailRefused)
 	return s.showPerson(q, a, user, page)
 }
 
@@ -135,7 +138,6 @@ func (s *Site) describePerson(a administrator, u iam.User) (page pages.ManagedPe
 
 		page.ListedPerson = listedPerson(m, a.organization, u)
 		page.Protected = actor.Protection().OfUser(u) != ""
-		page.NeedsLink = !page.Invited && access.ExplainSignIn(m, u).Decision == access.NoFirstFactor
 		page.Unconfirms = access.AddressIdentifies(u) && access.HasForeignAddress(r, u)
 		for _, name := range access.GroupNames(r, access.WithCurrentMemberships(r, u).Groups) {
 			if _, short, _ := iam.SplitOrganizationGroup(name); short != "" {
@@ -183,7 +185,7 @@ func (s *Site) signInsOf(a administrator, u iam.User) (attempts []pages.SignInAt
 
 	err = s.State.Read(func(r *store.Reader) error {
 		actor := access.NewActor(s.moment(r), a.caller.By.Permissions)
-		for _, e := range actor.VisibleSignIns(found.Entries) {
+		for _, e := range audit.VisibleSignIns(r, actor, u.ID, found.Entries) {
 			attempts = append(attempts, pages.SignInAttempt{
 				Failed:    e.Result == iam.AuditRefused,
 				At:        e.At.Std(),
@@ -298,7 +300,7 @@ func (s *Site) createLink(ctx context.Context, q *Request, t accounts.Target) (_
 		reply.Location = addressOfPerson(link.User.ID, fieldChanged, string(pages.CreateLink))
 		return reply, nil
 	case mail:
-		reply.Location = addressOfPerson(link.User.ID, fieldNotMailed, "1")
+		reply.Location = addressOfPerson(link.User.ID, fieldNotMailed, string(cmp.Or(link.Delivery.Problem, iam.MailUnavailable)))
 		return reply, nil
 	}
 

@@ -160,7 +160,7 @@ const steps = {
 		await page.fill("#name", "Sales");
 		await look("groups");
 		await page.click("#name-submit");
-		await page.getByRole("heading", { name: "org/acme/Sales" }).waitFor();
+		await page.getByRole("heading", { name: "(Sales)" }).waitFor();
 		await look("group");
 		await page.click("#group-delete");
 		await page.click("#task-submit");

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -145,18 +146,20 @@ func TestOrganizationAdministrators(t *testing.T) {
 	testcluster.InParallel(t)
 	c := newTwoCompanies(t, func(*node.Config) {})
 	for name, check := range map[string]func(*twoCompanies){
-		"people by the API":    checkColleagueAPI,
-		"groups by the API":    checkOwnGroupAPI,
-		"limits":               checkColleagueLimits,
-		"foreign rows":         checkForeignRows,
-		"shared group":         checkSharedGroup,
-		"foreign requests":     checkForeignRequests,
-		"invitation":           checkInvitePage,
-		"corrections":          checkCorrections,
-		"tasks on the pages":   checkPersonPage,
-		"list on the pages":    checkPeoplePage,
-		"groups on the pages":  checkOwnGroupPages,
-		"appointing on a page": checkAppointing,
+		"people by the API":     checkColleagueAPI,
+		"groups by the API":     checkOwnGroupAPI,
+		"limits":                checkColleagueLimits,
+		"foreign rows":          checkForeignRows,
+		"shared group":          checkSharedGroup,
+		"foreign requests":      checkForeignRequests,
+		"invitation":            checkInvitePage,
+		"corrections":           checkCorrections,
+		"tasks on the pages":    checkPersonPage,
+		"list on the pages":     checkPeoplePage,
+		"groups on the pages":   checkOwnGroupPages,
+		"appointing on a page":  checkAppointing,
+		"the company's code":    checkCompanyCode,
+		"sign-ins after a move": checkSignInsAfterMove,
 	} {
 		t.Run(name, func(t *testing.T) { check(&twoCompanies{c.Cluster, t, c.tokens}) })
 	}
@@ -164,13 +167,30 @@ func TestOrganizationAdministrators(t *testing.T) {
 
 func TestOrganizationAdministratorMailsInvitation(t *testing.T) {
 	testcluster.InParallel(t)
-	c := newTwoCompanies(t, func(c *node.Config) { c.Mail = make(testcluster.Mailbox, 100) })
+	mailbox := make(testcluster.Mailbox, 100)
+	c := newTwoCompanies(t, func(c *node.Config) { c.Mail = mailbox })
 
 	page := c.signIn("kim", "/account/people/invite")
 	page.Submit("username", "ana", "display_name", "Ana", "send_email", "1").Shows(`id="email-fault"`)
 	page.Submit("username", "ana", "display_name", "Ana", "send_email", "1", "email", "ana@acme.example")
 	c.lacks(page.Shows("Invited").Shows(`id="person-state"`).Page, "slip-link", `id="fault"`)
 	c.has(c.wants(200, "kim", "GET /admin/users/ana", ""), `"is_invited":true`)
+
+	// The mistyped address gets no notice. The corrected one gets the invitation, which is queued after those.
+	bob := c.idIn(c.wants(201, "kim", "POST /admin/users", `{"username":"bob","email":"bob@typo.example"}`))
+	c.wants(200, "kim", "DELETE /admin/users/bob/factors", "")
+	c.wants(200, "kim", "PATCH /admin/users/bob", `{"email":"bob@acme.example"}`)
+	page.Open(testcluster.Issuer+"/account/people/person?task=link&colleague="+bob).Submit("send_email", "1")
+
+	for isInvited := false; !isInvited; {
+		select {
+		case message := <-mailbox:
+			c.lacks(message.To, "typo")
+			isInvited = message.To == "bob@acme.example"
+		case <-time.After(time.Minute):
+			t.Fatal("the corrected address got no invitation")
+		}
+	}
 }
 
 func checkColleagueAPI(c *twoCompanies) {
@@ -410,7 +430,8 @@ func checkCorrections(c *twoCompanies) {
 	page.Submit("last_name", "Levy", "email", "noa@typo.example").Shows("Noa Levy")
 	guest := testcluster.NewBrowser(c.t, c.Cluster).Open(link).Shows(`id="setup-submit"`)
 	page.Open(form).Submit("email", "noa@acme.example").Shows("noa@acme.example").Shows("Create a password link, so")
-	guest.Open(link).Shows("no longer works")
+	guest.Open(link).Shows("no longer works").Shows(`<details class="details">`)
+	page.Open(testcluster.Issuer + "/account/people?search=noa").Shows("Needs a password link")
 
 	// The invitation is used while the form is open.
 	link = shownLink.FindStringSubmatch(task(page, noa, "link").Page)[1]
@@ -486,11 +507,11 @@ func checkOwnGroupPages(c *twoCompanies) {
 	c.hire("acme", "joe")
 	page := c.signIn("kim", "/account").Follow("nav-groups")
 	page.Submit("name", " ").Shows("Please fill this in")
-	page.Submit("name", "Crew").Shows("The group was created.").Shows("org/acme/Crew")
+	page.Submit("name", "Crew").Shows("The group was created.").Shows("acme Ltd (Crew)")
 	page.Shows(`<option value="never" selected>`) // invited colleagues get no end by default
 	page.Submit("person", "gina", "for", "never").Shows("Nobody has this username")
 	page.Submit("person", "joe", "for", "never").Shows("The person is now a member.")
-	page.Submit("name", "Deck").Shows("The group was renamed.").Shows("org/acme/Deck")
+	page.Submit("name", "Deck").Shows("The group was renamed.").Shows("acme Ltd (Deck)")
 
 	group := page.At.String()
 	c.lacks(page.Follow("nav-groups").Submit("name", "deck").Shows("taken already").Page, "globex")
@@ -498,6 +519,46 @@ func checkOwnGroupPages(c *twoCompanies) {
 	question := page.Open(group).Follow("group-delete").Shows("You can’t undo this").At.String()
 	c.lacks(page.With("task-submit").Shows("The group was deleted.").Page, "Deck")
 	page.Open(question).Shows(`id="create-title"`)
+}
+
+var shownInvitation = regexp.MustCompile(`name="withdraw" value="([^"]+)"`)
+
+func checkCompanyCode(c *twoCompanies) {
+	acme := c.idIn(c.wants(200, "root", "GET /admin/groups/org%2Facme", ""))
+	group := testcluster.Issuer + "/account/groups?group=" + acme
+	page := c.signIn("kim", "/account/groups").Shows("acme Ltd")
+	c.lacks(page.Open(group).Shows(">acme Ltd</h1>").Page, "member-add", `name="remove"`, "name-submit", "group-delete")
+
+	link := shownLink.FindStringSubmatch(page.Submit("people", "5", "for", "never").Shows("slip-link").Page)[1]
+	guest := testcluster.NewBrowser(c.t, c.Cluster).Open(link).Shows(`name="username"`)
+
+	id := shownInvitation.FindStringSubmatch(page.Open(group).Page)[1]
+	page.Submit("withdraw", id).Shows(`id="changed"`)
+	c.lacks(guest.Open(link).Page, `name="username"`)
+
+	for _, maker := range []string{"kim", "root"} {
+		id = c.idIn(c.wants(201, maker, "POST /admin/invitations", `{"groups":["org/acme"]}`))
+		c.wants(404, "gus", "DELETE /admin/invitations/"+id, "")
+		c.wants(200, "kim", "DELETE /admin/invitations/"+id, "")
+		c.lacks(c.wants(200, "root", "GET /admin/invitations", ""), id)
+	}
+}
+
+func checkSignInsAfterMove(c *twoCompanies) {
+	const signIns, signedIn = "GET /admin/users/yan/sign-ins", "<strong>Signed in</strong>"
+	yan := c.hire("globex", "yan")
+	c.signIn("yan", "/account")
+	c.signIn("gus", "/account/people/person?colleague="+yan).Shows(signedIn)
+
+	c.wants(200, "root", "PATCH /admin/users/yan", `{"organization":"acme"}`)
+	page := c.signIn("kim", "/account/people/person?colleague="+yan).Shows("sign-ins-none")
+	c.lacks(c.wants(200, "kim", signIns, ""), "127.0.0.1")
+	c.has(c.wants(200, "root", signIns, ""), "127.0.0.1")
+
+	link := shownLink.FindStringSubmatch(task(page, yan, "link").Shows("slip-link").Page)[1]
+	testcluster.NewBrowser(c.t, c.Cluster).Open(link).Submit("password", testcluster.Password)
+	c.signIn("yan", "/account").Shows("Your account belongs to")
+	page.Open(testcluster.Issuer + "/account/people/person?colleague=" + yan).Shows(signedIn)
 }
 
 func checkAppointing(c *twoCompanies) {
