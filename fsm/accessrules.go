@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -246,17 +247,32 @@ func grantedKeycloakOptions(tx *store.Tx, m Meta, was, is iam.Client) {
 	granted(tx, m, "client.default_scopes_changed", is.ClientID, difference(was.DefaultScopes, is.DefaultScopes, same))
 }
 
-// radiusSettings lists the RADIUS options of a client for the audit log. Attributes have their position, because the first one wins.
-func radiusSettings(tx *store.Tx, c iam.Client) (all []string) {
-	o := c.RADIUSSettings()
-	for i, a := range o.Attributes {
-		group := "everybody"
-		if !a.Group.IsZero() {
-			group = groupName(tx)(a.Group)
+// radiusChanges lists the changed RADIUS options of a client for the audit log. An attribute's text can be a secret, such
+// as a Wi-Fi key, so it is compared but not shown.
+func radiusChanges(tx *store.Tx, m Meta, was, is iam.RADIUSOptions) []string {
+	shown := map[string]string{}
+	settings := func(o iam.RADIUSOptions) (all []string) {
+		for i, a := range o.Attributes {
+			group := "everybody"
+			if !a.Group.IsZero() {
+				group = groupName(tx)(a.Group)
+			}
+
+			// Attributes have their position, because the first one wins.
+			prefix := strconv.Itoa(i+1) + ". " + group + ": "
+			all = append(all, prefix+a.String())
+			if a.Text != "" && m.Version.Has(iam.RADIUSTextsAreHidden) {
+				shown[prefix+a.String()] = prefix + a.Attribute + "=hidden"
+			}
 		}
-		all = append(all, strconv.Itoa(i+1)+". "+group+": "+a.String())
+		return append(all, otherRADIUSSettings(o)...)
 	}
 
+	return difference(settings(was), settings(is), func(one string) string { return cmp.Or(shown[one], one) })
+}
+
+// otherRADIUSSettings lists the options that are no attributes.
+func otherRADIUSSettings(o iam.RADIUSOptions) (all []string) {
 	if o.AuthenticatorOptional {
 		all = append(all, "message_authenticator_optional")
 	}
@@ -290,7 +306,7 @@ func grantedAccess(tx *store.Tx, m Meta, was, is iam.Client) {
 	granted(tx, m, "client.second_factor_changed", is.ClientID, marked("second_factor", was.SecondFactor, is.SecondFactor))
 	granted(tx, m, "client.insecure_redirects_changed", is.ClientID, marked("allow_insecure_redirects", was.InsecureRedirects, is.InsecureRedirects))
 	granted(tx, m, "client.passwords_changed", is.ClientID, difference(strings.Fields(was.Passwords), strings.Fields(is.Passwords), func(mode string) string { return mode }))
-	granted(tx, m, "client.radius_changed", is.ClientID, difference(radiusSettings(tx, was), radiusSettings(tx, is), func(one string) string { return one }))
+	granted(tx, m, "client.radius_changed", is.ClientID, radiusChanges(tx, m, was.RADIUSSettings(), is.RADIUSSettings()))
 	granted(tx, m, "client.sudo_group_changed", is.ClientID, difference(was.SudoGroups(), is.SudoGroups(), groupName(tx)))
 	granted(tx, m, "client.workload_changed", is.ClientID, difference(was.Workload.Identity(), is.Workload.Identity(), func(part string) string { return part }))
 	granted(tx, m, "client.open_paths_changed", is.ClientID, difference(was.OpenPaths, is.OpenPaths, func(path string) string { return path }))

@@ -14,7 +14,8 @@ import (
 const changeSeparator = "; "
 
 // auditValues writes the old and new values of the settings, clients, roles, groups and attributes that a command has
-// changed. It looks at the changed rows, so no command can forget it. A new row has no old values, and gets no entry.
+// changed. It looks at the changed rows, so no command can forget it. A new row gets no entry, except for the first
+// values of a user's mapped attributes.
 func auditValues(tx *store.Tx, m Meta, cmd Command, before *store.Reader, changes []store.Change) {
 	if !m.Version.Has(iam.ValuesAreAudited) {
 		return
@@ -26,8 +27,9 @@ func auditValues(tx *store.Tx, m Meta, cmd Command, before *store.Reader, change
 	for _, row := range lastVersions(changes) {
 		switch next := row.(type) {
 		case iam.User:
-			if old, existed := before.User(next.ID); existed && iam.AttributesDiffer(&old, &next) {
-				recordValues(tx, m, "user.attributes_changed", next.ID.String(), iam.AttributeChanges(old.Attributes, next.Attributes, claims()))
+			if old, existed := before.User(next.ID); iam.AttributesDiffer(&old, &next) {
+				values := iam.AttributeChanges(old.Attributes, next.Attributes, !existed, claims())
+				recordValues(tx, m, "user.attributes_changed", next.ID.String(), values)
 			}
 		case iam.Client:
 			if old, existed := before.Client(next.ID); existed {

@@ -66,6 +66,12 @@ func TestAuditLogHasOldAndNewValues(t *testing.T) {
 	base.view(func(r *store.Reader) { desk, _ = r.Group(id('g', 1)) })
 	desk.Name, desk.SecondPerson, desk.MaxMembership = "Front Desk", true, 3600
 
+	newUser := func(attributes map[string]string) Command {
+		u := person(90, "cleo", roleUser)
+		u.Attributes = attributes
+		return &CreateUser{User: u}
+	}
+
 	for name, c := range map[string]struct {
 		cmd  Command
 		want string
@@ -78,7 +84,16 @@ func TestAuditLogHasOldAndNewValues(t *testing.T) {
 			withAttributes(base, map[string]string{"trade_limit": "ask Grace Hill", "desk": "1"}),
 			"user.attributes_changed trade_limit: 1000 -> hidden",
 		},
-		"the same attributes": {withAttributes(base, map[string]string{"trade_limit": "1000", "desk": "1"}), ""},
+		"a decimal number": {
+			withAttributes(base, map[string]string{"trade_limit": "2500.50", "desk": "1"}),
+			"user.attributes_changed trade_limit: 1000 -> 2500.50",
+		},
+		"a new user": {
+			newUser(map[string]string{"trade_limit": "7", "desk": "2", "born": "1970"}),
+			"user.attributes_changed trade_limit: unset -> 7",
+		},
+		"a new user without a mapped number": {newUser(map[string]string{"desk": "2", "born": "1970"}), ""},
+		"the same attributes":                {withAttributes(base, map[string]string{"trade_limit": "1000", "desk": "1"}), ""},
 		"a client's rules": {
 			editedApp(base, func(c *iam.Client) { c.AllowedIPs, c.AccessLifetime, c.WithoutPKCE = []string{"10.0.0.0/8"}, 300, true }),
 			"client.values_changed allowed_ips: unset -> [10.0.0.0/8]; access_token_lifetime: 0 -> 300; require_pkce: true -> false",
@@ -111,7 +126,7 @@ func TestAuditLogHasOldAndNewValues(t *testing.T) {
 		},
 		"a group": {
 			&PutGroup{Group: desk, IfVersion: desk.Version},
-			`group.values_changed name: Desk -> "Front Desk"; require_second_person: false -> true; max_membership: 0 -> 3600`,
+			`group.values_changed name: Desk -> "Front Desk"; require_second_person: false -> true; max_membership: 0 -> 3600 seconds`,
 		},
 		"settings with secrets": {
 			editedSettings(base, func(s *iam.Settings) {
@@ -162,6 +177,29 @@ func TestValuesWaitForTheirCommandVersion(t *testing.T) {
 
 		if got := valuesOf(m, &PutRole{Role: iam.Role{ID: roleService, Name: iam.RoleService, SecondFactor: true}}); len(got) != want {
 			t.Errorf("at version %d: %q", version, got)
+		}
+	}
+}
+
+func TestAuditLogHidesTextsOfRADIUSAttributes(t *testing.T) {
+	for version, want := range map[uint64]string{
+		11:        "client.radius_changed +1. everybody: 9.1=psk=new +2. everybody: vlan=30 -1. everybody: 9.1=psk=old -2. everybody: vlan=20",
+		Version(): "client.radius_changed +1. everybody: 9.1=hidden +2. everybody: vlan=30 -1. everybody: 9.1=hidden -2. everybody: vlan=20",
+	} {
+		m := start(t)
+		m.atVersion(version)
+		m.do(initialize())
+
+		options := func(text string, vlan int64) *iam.RADIUSOptions {
+			return &iam.RADIUSOptions{Attributes: []iam.RADIUSAttribute{{Attribute: "9.1", Text: text}, {VLAN: vlan}, {Attribute: "11", Text: "same"}}}
+		}
+		wifi := program(1, "app")
+		wifi.Protocol, wifi.AllowedIPs, wifi.RADIUS = iam.ProtocolRADIUS, []string{"10.0.0.0/8"}, options("psk=old", 20)
+
+		created := entriesOf(m, "", func() { m.do(&CreateClient{Client: wifi}) })
+		got := entriesOf(m, "", func() { m.do(editedApp(m, func(c *iam.Client) { c.RADIUS = options("psk=new", 30) })) })
+		if !slices.Contains(got, want) || (version > 11 && strings.Contains(fmt.Sprint(created, got), "psk=")) {
+			t.Errorf("at version %d: %q, then %q", version, created, got)
 		}
 	}
 }

@@ -93,6 +93,7 @@ var reservedClaims = strings.Fields(`iss sub aud exp iat nbf jti azp nonce at_ha
 var (
 	claimNameForm = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_.:/#-]{0,199}$`)
 	numberForm    = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,14})$`) // small enough to be exact in every JSON parser
+	decimalForm   = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,14})\.[0-9]{1,15}$`)
 )
 
 // Restricted tells whether only some people may use the application.
@@ -288,6 +289,11 @@ func (c Claim) Takes(value string) bool {
 		return numberForm.MatchString(value)
 	}
 	return value != ""
+}
+
+// TakesForAPI is Takes for a person's value in the claim of an API, where a number can have decimal places.
+func (c Claim) TakesForAPI(value string) bool {
+	return c.Takes(value) || (c.Type == ClaimNumber && decimalForm.MatchString(value))
 }
 
 // Header is the header in which proxies get the claim. Punctuation becomes hyphens: nginx drops headers with underscores.

@@ -18,6 +18,7 @@ const (
 	auditSecret   = "secret"   // the log says only that it has changed
 	auditHost     = "host"     // a URL that nodes call, whose path may be a credential
 	auditInverted = "inverted" // the API has the opposite switch
+	auditSeconds  = "seconds"  // the unit of a number
 	auditValues   = "values"   // the entry of its Field.Audit lacks the values
 )
 
@@ -67,8 +68,8 @@ func TextChange(name, old, next string) string {
 }
 
 // AttributeChanges lists the attributes that differ. Only a value that a claim takes as a number or boolean is shown.
-// Any other may be personal data, and the log outlives an erased user.
-func AttributeChanges(old, next map[string]string, claims []Claim) (changes []string) {
+// Any other may be personal data, and the log outlives an erased user. For a new user, the others are left out.
+func AttributeChanges(old, next map[string]string, isNewUser bool, claims []Claim) (changes []string) {
 	var names []string
 	for _, side := range []map[string]string{old, next} {
 		for name := range side {
@@ -86,12 +87,14 @@ func AttributeChanges(old, next map[string]string, claims []Claim) (changes []st
 
 		isMapped := func(c Claim) bool { return c.From == AttributeSource+name && c.isNumberOrBoolean() }
 		if !slices.ContainsFunc(claims, isMapped) {
-			changes = append(changes, name+": "+changedValue)
+			if !isNewUser {
+				changes = append(changes, name+": "+changedValue)
+			}
 			continue
 		}
 
 		shown := func(value string) string {
-			if value == "" || slices.ContainsFunc(claims, func(c Claim) bool { return isMapped(c) && c.Takes(value) }) {
+			if value == "" || slices.ContainsFunc(claims, func(c Claim) bool { return isMapped(c) && c.TakesForAPI(value) }) {
 				return auditText(value)
 			}
 			return hiddenValue
@@ -173,6 +176,9 @@ func (w *valueWriter) text(v reflect.Value, tag string) string {
 	case []byte:
 		tag = auditSecret
 	default:
+		if tag == auditSeconds && !v.IsZero() {
+			return fmt.Sprint(v.Int(), " seconds")
+		}
 		if v.CanInt() {
 			return fmt.Sprint(v.Int())
 		}

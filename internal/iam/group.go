@@ -31,7 +31,7 @@ type Group struct {
 	// SecondPerson means that nobody may give themselves this group's access, or extend it.
 	SecondPerson bool `cbor:"420,keyasint,omitempty" since:"12"`
 	// MaxMembership is the longest time for which a membership can be given, in seconds. 0 means no limit.
-	MaxMembership int64 `cbor:"421,keyasint,omitempty" since:"12"`
+	MaxMembership int64 `cbor:"421,keyasint,omitempty" since:"12" audit:"seconds"`
 	// Organization is the one whose accounts alone can be members, or zero. It never changes.
 	Organization ID `cbor:"350,keyasint,omitzero"`
 }

@@ -64,6 +64,9 @@ const OneWayToChange VersionRule = 12
 // ValuesAreAudited means that the audit log has the old and new values of settings, rules and mapped attributes.
 const ValuesAreAudited VersionRule = 12
 
+// RADIUSTextsAreHidden means that the audit log does not show the text of a RADIUS attribute, which can be a secret.
+const RADIUSTextsAreHidden VersionRule = 12
+
 // Imports
 
 // SixImportRules means that files, databases and exports are imported by the six rules of docs/reference/imports.md.

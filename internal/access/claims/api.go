@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"net/textproto"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -23,8 +22,6 @@ const (
 	endOfColumn    = "\xff"
 	valueSeparator = "\xfe"
 )
-
-var decimalForm = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,14})\.[0-9]{1,15}$`)
 
 // Catalog has the claims of all APIs. It never changes.
 type Catalog struct {
@@ -139,12 +136,7 @@ func valuesForAPI(r *store.Reader, s *access.Subject, source iam.Claim) []string
 	asText := source
 	asText.Type = ""
 	values := claimValues(r, s, anyAPI, asText)
-	if len(values) == 0 {
-		return nil
-	}
-
-	isDecimal := source.Type == iam.ClaimNumber && decimalForm.MatchString(values[0])
-	if !isDecimal && !source.Takes(values[0]) {
+	if len(values) == 0 || !source.TakesForAPI(values[0]) {
 		return nil
 	}
 	return values[:1]
