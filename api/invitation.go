@@ -13,7 +13,7 @@ type GroupInvitationRequest struct {
 	// the invitation expires at that time at the latest.
 	ExpiresIn int64 `json:"expires_in,omitzero"`
 	// The time at which people who accepted this invitation lose their group memberships. Accounts that were created with the invitation
-	// expire at the same time. Absent if there is no end date.
+	// expire at the same time. If this field is absent, the memberships last as long as all the groups allow.
 	Until *time.Time `json:"until,omitzero"`
 	// Whether new accounts are outsiders. The default is true. To send false, you need the permission to lift the outsider mark
 	// of a member of these groups.
@@ -103,6 +103,6 @@ type AccessRequests struct {
 
 // AccessApproval approves an access request.
 type AccessApproval struct {
-	// When the membership ends. If this field is absent, the membership does not end.
+	// When the membership ends. If this field is absent, the membership lasts as long as the group allows.
 	Until *time.Time `json:"until,omitzero"`
 }

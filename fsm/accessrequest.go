@@ -54,7 +54,7 @@ func (c *RequestAccess) apply(tx *store.Tx, m Meta) (any, error) {
 	switch _, taken := tx.AccessRequest(a.ID); {
 	case taken:
 		return nil, iam.Errorf(iam.Conflict, "An access request with this id already exists.")
-	case access.IsInGroup(&tx.Reader, u, g.ID):
+	case access.NeedsNoRequest(&tx.Reader, u, g.ID):
 		return nil, iam.Errorf(iam.Conflict, "You are already in the group %q.", g.Name)
 	case len(own)-len(outdated) >= iam.MaxRequestsOfUser:
 		return nil, iam.Errorf(iam.Conflict, "You have %d access requests, which is the limit. Wait for the answers, or withdraw one.", iam.MaxRequestsOfUser)
@@ -166,16 +166,28 @@ const maxDroppedRequests = 200
 
 // dropSettledRequests deletes the access requests of people who were deleted or disabled, or have joined the group in another way.
 // Otherwise an old request would come back when they are enabled or leave the group.
-func dropSettledRequests(tx *store.Tx, users []iam.ID) {
+func dropSettledRequests(tx *store.Tx, before *store.Reader, users []iam.ID) {
 	dropped := 0
 	for _, id := range users {
 		for _, a := range tx.AccessRequestsOf(id) {
 			u, _ := tx.User(id)
-			if dropped < maxDroppedRequests &&
-				(!u.Active || (slices.Contains(u.Groups, a.Group) && access.IsInGroup(&tx.Reader, u, a.Group))) {
+			if dropped < maxDroppedRequests && (!u.Active || gotRequestedGroup(tx, before, u, a.Group)) {
 				tx.DeleteAccessRequest(a.ID)
 				dropped++
 			}
 		}
 	}
+}
+
+// gotRequestedGroup tells whether a user is a direct member. A membership that ends counts only if this command has
+// given or extended it, because the request may be for its renewal.
+func gotRequestedGroup(tx *store.Tx, before *store.Reader, u iam.User, group iam.ID) bool {
+	if !slices.Contains(u.Groups, group) || !access.IsInGroup(&tx.Reader, u, group) {
+		return false
+	}
+
+	old, _ := before.User(u.ID)
+	was, _ := old.RecordedTerms(group)
+	is, _ := u.RecordedTerms(group)
+	return !access.MayRenew(&tx.Reader, u, group) || !old.IsMember(group) || iam.EndsLater(is.Until, was.Until)
 }

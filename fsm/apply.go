@@ -191,7 +191,7 @@ func applyAndFollow(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 		followAtSites(tx, m, cmd, before, changes)
 		endOutdatedInvitations(tx, m, before, changes)
 		endRenamedCertificates(tx, changes)
-		dropSettledRequests(tx, users)
+		dropSettledRequests(tx, before, users)
 		forgetUndoneChanges(tx, changes)
 		followPosix(tx, changes)
 		followProvisioners(tx, m, before, changes)

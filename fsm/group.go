@@ -106,10 +106,16 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 	if old.ID.IsZero() && isUsedID(tx, g.ID) {
 		return iam.Errorf(iam.Conflict, "A new group can't have this id, because a role has the same id or a deleted group had it. Roles and groups must all have different ids.")
 	}
-	if err := checkRoles(tx, g.Roles); err != nil || !lacks(old.Parents, g.Parents) {
+	if err := checkRoles(tx, g.Roles); err != nil {
 		return err
 	}
-	return checkNesting(tx, g)
+
+	if lacks(old.Parents, g.Parents) {
+		if err := checkNesting(tx, g); err != nil {
+			return err
+		}
+	}
+	return access.CheckLimitHolds(&tx.Reader, old, g)
 }
 
 // isUsedID tells whether a new group with that id would be taken for a role, or get the members of a deleted group.

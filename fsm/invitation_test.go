@@ -186,6 +186,8 @@ func TestAccessRequests(t *testing.T) {
 	if m.termsOf(ann, guestsGroup).Until != approve.Until || !strings.Contains(m.lastAudit(), "access_request.approved") {
 		t.Errorf("after the approval: %+v, %s", m.termsOf(ann, guestsGroup), m.lastAudit())
 	}
+	m.do(askFor(4, ann, guestsGroup)) // a renewal, without an end
+	m.do(answer(4, ApproveRequest))
 	m.refuse(askFor(4, ann, guestsGroup), iam.Conflict)
 
 	// A request does not come back when its reason does.
@@ -322,6 +324,23 @@ func TestReasonOfARequestIsAuditedSinceVersion12(t *testing.T) {
 					t.Errorf("at version %d: %s %s", version, last.Type, last.Reason)
 				}
 			})
+		}
+	}
+}
+
+func TestMemberAsksForRenewalSinceVersion12(t *testing.T) {
+	for _, version := range []uint64{11, 12} {
+		m := start(t)
+		m.atVersion(version)
+		for _, cmd := range append([]Command{initialize(), &CreateUser{User: person(1, "ann", roleAdmin)}, &CreateUser{User: person(2, "bob")}}, managedGuests()...) {
+			m.do(cmd)
+		}
+
+		m.do(&ChangeMembers{Group: guestsGroup, Add: []iam.ID{bob}, Until: iam.TimeOf(time.Date(2999, 1, 1, 0, 0, 0, 0, time.UTC))})
+		if version == 11 {
+			m.refuse(askFor(1, bob, guestsGroup), iam.Conflict)
+		} else {
+			m.do(askFor(1, bob, guestsGroup))
 		}
 	}
 }

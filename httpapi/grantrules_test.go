@@ -56,7 +56,7 @@ func untilIn(length time.Duration) string {
 	return `"until":"` + time.Now().Add(length).UTC().Format(time.RFC3339) + `"`
 }
 
-// wayIntoGroup is a request by which the actor gives a group to a person. Only an approval has to name an end.
+// wayIntoGroup is a request by which the actor gives a group to a person.
 type wayIntoGroup struct {
 	name, actor string
 	request     func(s *trading, person, group string) call
@@ -66,13 +66,11 @@ func addMember(_ *trading, person, group string) call {
 	return patch("/admin/groups/"+group+"/members", `{"add":["`+person+`"]}`)
 }
 
-func approveForAWeek(s *trading, person, group string) call {
-	return s.approval(person, group, "{"+untilIn(7*24*time.Hour)+"}")
-}
+func approveWithoutEnd(s *trading, person, group string) call { return s.approval(person, group, `{}`) }
 
 var waysIntoGroup = []wayIntoGroup{
-	{"a manager's approval", "alice", approveForAWeek},
-	{"an administrator's approval", "root", approveForAWeek},
+	{"a manager's approval", "alice", approveWithoutEnd},
+	{"an administrator's approval", "root", approveWithoutEnd},
 	{"a manager's addition", "alice", addMember},
 	{"an administrator's addition", "root", addMember},
 	{"a change of the user", "root", func(_ *trading, person, group string) call {
@@ -127,8 +125,8 @@ func TestSecondPersonForExtensionsInvitationsAndNesting(t *testing.T) {
 	members := func(body string) call { return patch("/admin/groups/Traders/members", body) }
 	imported := `{"source":"old","after":"","cursor":"1","on_conflict":"skip","groups":[{"id":"` + s.group("Mine").ID + `","name":"Mine","parents":["Desk"]}]}`
 	s.run([]scenario{
-		{"a manager extends", members(`{"add":["alice"],"permanent":true}`).as(alice), 403, nil, nil},
-		{"an administrator extends", s.asRoot(members(`{"add":["root"],` + untilIn(3*time.Hour) + `}`)), 403, nil, nil},
+		{"a manager extends", members(`{"add":["alice"],"permanent":true}`).as(alice), 403, refused, nil},
+		{"an administrator extends", s.asRoot(members(`{"add":["root"],` + untilIn(3*time.Hour) + `}`)), 403, refused, nil},
 		{"an administrator shortens", s.asRoot(members(`{"add":["root"],` + untilIn(time.Hour) + `}`)), 200, []string{`"updated":1`}, nil},
 		{"among others", s.asRoot(patch("/admin/groups/Desk/members", `{"add":["bob","root"]}`)), 403, refused, nil},
 		{"a manager invites", post("/admin/invitations", `{"groups":["Desk"]}`).as(alice), 403, refused, nil},
@@ -175,8 +173,8 @@ func TestNoMembershipOutlastsTheLimitOfItsGroup(t *testing.T) {
 		{"a later end", members(`{"add":["bob"],` + tooLong + `}`), 422, refused, nil},
 		{"made permanent", members(`{"add":["carol"],"permanent":true}`), 422, refused, nil},
 		{"approved for longer", s.asRoot(s.approval("bob", "Desk", "{"+tooLong+"}")), 422, refused, nil},
-		{"approved for good", s.asRoot(s.approval("bob", "Desk", `{}`)), 422, refused, nil},
-		{"invited for good", s.asRoot(post("/admin/invitations", `{"groups":["Desk"]}`)), 422, refused, nil},
+		{"invited for longer", s.asRoot(post("/admin/invitations", `{"groups":["Desk"],`+tooLong+`}`)), 422, refused, nil},
+		{"invited without an end", s.asRoot(post("/admin/invitations", `{"groups":["Leads","Desk"]}`)), 201, []string{`"until":"`}, nil},
 		{"invited for a week", s.asRoot(post("/admin/invitations", `{"groups":["Desk"],`+untilIn(week)+`}`)), 201, nil, nil},
 		{"the answer names the end", members(`{"add":["bob"]}`), 200, []string{`"until":"`}, nil},
 		{"a limit of a second", s.asRoot(patch("/admin/groups/Desk", `{"max_membership":1}`)), 422, []string{`"field":"max_membership"`}, nil},
@@ -210,6 +208,12 @@ func TestAskForAGroupOnTheAccountPage(t *testing.T) {
 	s := newTrading(t, `"require_second_person":true,"max_membership":1209600`)
 	alice := logInAs(s.tab(nil).Open(ownSite+"/account"), "alice", password).Follow("nav-request")
 	alice.Submit(`id="request-submit"`, "wanted", "Desk").Open(ownSite + "/account/groups").Shows("This is your own request")
+	alice.Open(ownSite+"/account/groups?group="+s.group("Desk").ID).
+		Submit(`id="member-add"`, "person", "alice", "for", "1d").Shows("This group requires a second person").
+		Submit(`id="member-add"`, "person", "root", "last_day", time.Now().UTC().AddDate(0, 0, 14).Format(time.DateOnly))
+	if _, isMember := s.membership("root", "Desk"); !isMember {
+		t.Error("the day on which the limit is reached was refused")
+	}
 
 	bob := logInAs(s.tab(nil).Open(ownSite+"/account"), "bob", password).Follow("nav-request").Shows("The audit log keeps your reason")
 	bob.Submit(`id="request-submit"`, "wanted", "Traders", "reason", "New desk").Shows("is waiting")
@@ -218,8 +222,78 @@ func TestAskForAGroupOnTheAccountPage(t *testing.T) {
 		Submit(`id="approve-`, "answer", "allow", "for", "90d").Shows("allow access for that long").
 		Submit(`id="approve-`, "answer", "allow", "for", "336h0m0s").Shows("You approved the request")
 
-	bob.Open(ownSite + "/account").Shows("need a new sign-in").Follow("nav-request").Shows(`id="request-joined"`)
+	bob.Open(ownSite + "/account").Shows("need a new sign-in").Follow("nav-request").Shows(`id="request-joined"`).Shows(`<option value="Traders"`)
 	if all := s.events("?type=access_request.approved").Events; len(all) != 1 || !strings.HasSuffix(all[0].Reason, ` reason="New desk"`) {
 		t.Errorf("the approval in the audit log: %+v", all)
+	}
+}
+
+func TestNoGroupFilledFromElsewhereIsInsideALimitedGroup(t *testing.T) {
+	s := newTrading(t, `"max_membership":604800`)
+	s.operate(post("/admin/organizations", `{"name":"bolt"}`))
+	s.operate(post("/admin/providers", `{"name":"hub","kind":"github","client_id":"a","client_secret":"b"}`))
+	s.operate(post("/admin/groups", `{"name":"Outer"}`))
+	s.operate(post("/admin/groups", `{"name":"Middle","parents":["Outer"]}`))
+	s.operate(post("/admin/groups", `{"name":"Hub","provider":"hub","external_id":"a/b","parents":["Middle"]}`))
+	synced := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Synced"}`
+	s.do(s.public, s.asRoot(call{method: "POST", path: "/scim/v2/Groups", json: synced}))
+
+	change := func(group, body string) call { return s.asRoot(patch("/admin/groups/"+group, body)) }
+	refused := func(field string) []string { return []string{`"field":"` + field + `"`, "would limit the memberships"} }
+	const inside, limited = `{"parents":["Desk"]}`, `{"max_membership":3600}`
+	s.run([]scenario{
+		{"an organization inside", change("org%2Fbolt", inside), 422, refused("parents"), nil},
+		{"a provider's group inside", change("Hub", inside), 422, refused("parents"), nil},
+		{"its parent inside", change("Outer", inside), 422, refused("parents"), nil},
+		{"a SCIM group inside", change("Synced", inside), 422, refused("parents"), nil},
+		{"a provider for a subgroup", change("Desk", `{"provider":"hub","external_id":"a/c"}`), 422, refused("provider"), nil},
+		{"a limit on a provider's group", change("Hub", limited), 422, refused("max_membership"), nil},
+		{"a limit around it", change("Outer", limited), 422, refused("max_membership"), nil},
+		{"a limit on a SCIM group", change("Synced", limited), 422, refused("max_membership"), nil},
+		{"an ordinary group inside", change("Leads", inside), 200, nil, nil},
+	})
+}
+
+func TestMemberAsksForRenewal(t *testing.T) {
+	s := newTrading(t, `"max_membership":604800`)
+	s.operate(patch("/admin/groups/Desk/members", `{"add":["alice","bob"],`+untilIn(2*time.Hour)+`}`))
+	renewal := s.approval("bob", "Desk", `{}`)
+	s.operate(patch("/admin/groups/Leads/members", `{"add":["bob"]}`)) // another change must not settle the request
+
+	alice := s.user.AccessToken
+	s.run([]scenario{
+		{"an earlier end", s.approval("alice", "Desk", "{"+untilIn(time.Hour)+"}").as(s.admin.AccessToken), 422, []string{"must be later"}, nil},
+		{"her own", s.approval("alice", "Desk", `{}`).as(alice), 403, nil, nil},
+	})
+
+	a := s.do(s.public, renewal.as(alice))
+	if terms, _ := s.membership("bob", "Desk"); terms.Until.Std().Before(time.Now().AddDate(0, 0, 6)) {
+		t.Errorf("the membership ends %v after the approval: %d %s", terms.Until.Std(), a.status, a.body)
+	}
+
+	overtaken := s.approval("alice", "Desk", `{}`)
+	s.operate(patch("/admin/groups/Desk/members", `{"add":["alice"],`+untilIn(3*time.Hour)+`}`))
+	s.run([]scenario{{"extended in another way", s.asRoot(overtaken), 404, nil, nil}})
+}
+
+func TestOutsiderIsOfferedNoForeignGroups(t *testing.T) {
+	s := newTrading(t, `"description":""`)
+	s.operate(patch("/admin/users/bob", `{"is_outsider":true}`))
+	bob := logInAs(s.tab(nil).Open(ownSite+"/account"), "bob", password)
+	bob.Open(ownSite + "/account/request").Shows(`id="request-none"`)
+
+	s.operate(patch("/admin/groups/Desk/members", `{"add":["bob"],`+untilIn(time.Hour)+`}`))
+	bob.Open(ownSite + "/account/request").Shows(`<option value="Desk"`)
+}
+
+func TestAuditLogHasNoNameFromARefusal(t *testing.T) {
+	s := newTrading(t, `"description":""`)
+	s.operate(patch("/admin/users/bob", `{"first_name":"Robert","last_name":"Quill","is_active":false}`))
+	s.run([]scenario{{"a disabled person", addMember(s, "bob", "Desk").as(s.user.AccessToken), 403, []string{"account of Robert Quill is"}, nil}})
+
+	must(t, s.audit.Flush(t.Context()))
+	denied := s.events("?type=access.denied").Events
+	if want := "account of " + s.user1("bob").ID.String() + " is"; len(denied) != 1 || !strings.Contains(denied[0].Explanation, want) {
+		t.Errorf("got %+v, want %q in it", denied, want)
 	}
 }

@@ -120,7 +120,7 @@ func (x *Exchange) notes(refusal *iam.Error) iam.AuditNotes {
 		n.Cause = iam.Cause(refusal.Code)
 		n.Detail = "The setup code is missing, wrong or expired."
 	default:
-		n.Cause, n.Detail = iam.Cause(refusal.Code), refusal.Message
+		n.Cause, n.Detail = iam.Cause(refusal.Code), cmp.Or(refusal.WithoutNames, refusal.Message)
 	}
 
 	n.Detail = withRefusedValue(n.Detail, x.refusedValue(refusal))

@@ -124,8 +124,6 @@ func (t Target) Until(end iam.Time) Target {
 // quoted keeps a name from reading as a word of the sentence around it.
 func quoted(name string) string { return `"` + name + `"` }
 
-func nameOf(u iam.User) string { return cmp.Or(u.Name(), u.Username) }
-
 // MayActFor decides whether the actor may take an administrative action on the target. It returns nil, or an *iam.Error that names
 // the action, the reason and whom to ask. Routes, apply, imports and SCIM have no rules of their own about this.
 //
@@ -322,6 +320,7 @@ func (o *obstacle) refusal(target string) error {
 	}
 
 	refusal := iam.Errorf(o.code, "You can't %s, because %s. %s", fmt.Sprintf(o.verb, target), o.because, o.remedy)
+	refusal.Message, refusal.WithoutNames = withAndWithoutNames(refusal.Message)
 	refusal.Cause = o.cause
 	return refusal
 }

@@ -151,11 +151,22 @@ func IsInGroup(r *store.Reader, u iam.User, group iam.ID) bool {
 	return slices.Contains(CurrentHeldIDs(r, u), group)
 }
 
+// MayRenew tells whether a user has a direct membership that ends, and so can ask for the group while being in it.
+func MayRenew(r *store.Reader, u iam.User, group iam.ID) bool {
+	terms, _ := u.RecordedTerms(group)
+	return terms.Until != 0 && u.IsMember(group) && r.CommandVersion().Has(iam.MembersAskForRenewal)
+}
+
+// NeedsNoRequest tells whether a user is in a group, and has no membership to renew.
+func NeedsNoRequest(r *store.Reader, u iam.User, group iam.ID) bool {
+	return IsInGroup(r, u, group) && !MayRenew(r, u, group)
+}
+
 // RequestIsCurrent tells whether an access request has not expired, and is still from a usable account for a group that takes requests.
 func RequestIsCurrent(m Moment, a iam.AccessRequest) bool {
 	u, _ := m.State.User(a.User)
 	g, _ := m.State.Group(a.Group)
-	return a.ExpiresAt > m.Now && TakesRequestFrom(m, g, u) && Usable(m, u) == Admitted && !IsInGroup(m.State, u, g.ID)
+	return a.ExpiresAt > m.Now && TakesRequestFrom(m, g, u) && Usable(m, u) == Admitted && !NeedsNoRequest(m.State, u, g.ID)
 }
 
 // GroupsToRequest returns the groups that would open an application for a user and take requests, by name. It returns none if the
@@ -179,12 +190,16 @@ func GroupsToRequest(m Moment, u iam.User, c *iam.Client) (all []iam.Group) {
 func byGroupName(a, b iam.Group) int { return cmp.Compare(iam.Fold(a.Name), iam.Fold(b.Name)) }
 
 // GroupsTakingRequests returns up to most groups that take requests from a user, by name. The user may be in some.
+// An outsider gets only their organization's groups and those that they are in, and does not learn the other names.
 func GroupsTakingRequests(m Moment, u iam.User, most int) (all []iam.Group) {
 	m = m.ForManyDecisions()
 	for _, organization := range slices.Compact([]iam.ID{u.Organization, {}}) {
 		for _, id := range m.State.GroupsAllowingRequests(organization) {
 			if len(all) == most {
 				break
+			}
+			if u.Outsider && organization.IsZero() && !u.IsMember(id) {
+				continue
 			}
 			if g, _ := m.State.Group(id); TakesRequestFrom(m, g, u) {
 				all = append(all, g)

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"slices"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -14,19 +15,52 @@ type MembershipLimit struct {
 }
 
 // LimitOfMemberships returns the shortest limit of a group and of the groups around it. The group of a whole
-// organization has none, because its members are the organization's accounts.
-func LimitOfMemberships(r *store.Reader, group iam.ID) (limit MembershipLimit) {
-	g, _ := r.Group(group)
-	if len(g.Parents) == 0 || g.IsWholeOrganization() {
-		return MembershipLimit{g.MaxMembership, g.Name}
+// organization has none, even at a site whose center has limited a group around it.
+func LimitOfMemberships(r *store.Reader, group iam.ID) MembershipLimit {
+	if g, _ := r.Group(group); !g.IsWholeOrganization() {
+		return shortestLimit(r, g)
 	}
+	return MembershipLimit{}
+}
 
-	for _, m := range Memberships(r, []iam.ID{group}) {
+func shortestLimit(r *store.Reader, g iam.Group) MembershipLimit {
+	limit := MembershipLimit{g.MaxMembership, g.Name}
+	for _, m := range Memberships(r, g.Parents) {
 		if m.MaxMembership != 0 && (limit.Seconds == 0 || m.MaxMembership < limit.Seconds) {
 			limit = MembershipLimit{m.MaxMembership, m.Name}
 		}
 	}
 	return limit
+}
+
+// CheckLimitHolds refuses a change after which a group whose members come from elsewhere would be limited, or inside a
+// limited group. Its source would give each membership again, or never end it.
+func CheckLimitHolds(r *store.Reader, old, next iam.Group) error {
+	limit := shortestLimit(r, next)
+	if limit.Seconds == 0 {
+		return nil
+	}
+
+	field := "parents"
+	switch {
+	case next.MaxMembership != 0 && old.MaxMembership == 0:
+		field = "max_membership"
+	case next.Provider != old.Provider && slices.Equal(next.Parents, old.Parents):
+		field = "provider"
+	}
+
+	for _, id := range GroupsWithin(r, []iam.ID{next.ID}) {
+		g := next
+		if id != next.ID {
+			g, _ = r.Group(id)
+		}
+
+		if !g.Provider.IsZero() || g.Provisioned || g.IsWholeOrganization() {
+			return iam.Invalid(field, "can't have this value, because the group %q would limit the memberships of the group %q, "+
+				"whose members an identity provider, a SCIM directory or an organization decides", limit.setBy, g.Name)
+		}
+	}
+	return nil
 }
 
 // Shorten returns the end of a membership that is given now, and that is wanted until that time. 0 means never.

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -20,7 +21,7 @@ func (a *Actor) needsSecondPerson(action Action, t Target) *obstacle {
 		return secondPersonObstacle(r, []iam.ID{t.group.ID}, "create an invitation to %s",
 			"Anybody could use an invitation, including its creator. Add each person to the group by name.")
 	case action == AddMembers && a.is(t.user) && !isMemberUntil(r, t.user, t.group.ID, t.until):
-		return secondPersonObstacle(r, []iam.ID{t.group.ID}, "add yourself to %s", "Ask another manager or administrator.")
+		return secondPersonObstacle(r, []iam.ID{t.group.ID}, "add yourself to %s or extend your membership", "Ask another manager or administrator.")
 	case action == UpdateUser && a.is(t.user):
 		return secondPersonObstacle(r, GrantsForSecondPerson(r, t.user, t.nextUser), "change the groups of %s yourself", askSecondPerson)
 	case action == UpdateGroup:
@@ -31,11 +32,15 @@ func (a *Actor) needsSecondPerson(action Action, t Target) *obstacle {
 
 const askSecondPerson = "Ask another administrator."
 
+// ErrNeedsSecondPerson is the cause of the refusals for lack of a second person.
+var ErrNeedsSecondPerson = errors.New("the group requires a second person")
+
 // secondPersonObstacle refuses if one of the groups, or a group around them, requires a second person.
 func secondPersonObstacle(r *store.Reader, groups []iam.ID, verb, remedy string) *obstacle {
 	for _, m := range Memberships(r, groups) {
 		if m.SecondPerson {
-			return &obstacle{code: iam.Forbidden, verb: verb, because: "the group " + quoted(m.Name) + " requires a second person", remedy: remedy}
+			because := "the group " + quoted(m.Name) + " requires a second person"
+			return &obstacle{code: iam.Forbidden, verb: verb, because: because, remedy: remedy, cause: ErrNeedsSecondPerson}
 		}
 	}
 	return nil

@@ -69,6 +69,8 @@ type Error struct {
 	Uncertain bool `cbor:"-"`
 	// Cause is what the log is told and the caller is not.
 	Cause error `cbor:"-"`
+	// WithoutNames is the message for the audit log, with IDs in place of people's names. If it is empty, Message is used.
+	WithoutNames string `cbor:"-"`
 	// Sent is the value that was refused, for the audit log. The caller is never told.
 	Sent SentValue `cbor:"-"`
 	// InTheWay is the account that has the email address of the request. Only callers who may read users are told.

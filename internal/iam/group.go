@@ -99,8 +99,6 @@ func (g Group) Check() error {
 		when(len(g.ManagedBy) > MaxGroupManagers, "managed_by", "must have at most %d entries", MaxGroupManagers),
 		when(g.MaxMembership != 0 && (g.MaxMembership < shortestMaxMembership || g.MaxMembership > longestMaxMembership),
 			"max_membership", "must be from 60 seconds to 3650 days, or 0 for no limit"),
-		when(g.MaxMembership != 0 && (!g.Provider.IsZero() || g.IsWholeOrganization()),
-			"max_membership", "must be 0 for a group whose members an identity provider or an organization decides"),
 		when(!g.Provider.IsZero() && g.ExternalID == "", "external_id", "must be set for a group that comes from an identity provider. Use the name or ID that the identity provider uses for the group"),
 	)
 }

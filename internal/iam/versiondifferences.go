@@ -36,6 +36,9 @@ const KeysOutlastSignInChanges VersionRule = 12
 // audit log has the reason of a request or a grant.
 const GrantsAreAccountable VersionRule = 12
 
+// MembersAskForRenewal means that a member whose membership has an end can request the group.
+const MembersAskForRenewal VersionRule = 12
+
 // Outsiders
 
 // OutsidersHaveOwnAudience means that every node understands the audiences of ToOutsiderAudiences.

@@ -17,6 +17,8 @@ const (
 	NotAllowedInGroup Code = "not_allowed_in_group"
 	OutlastsManager   Code = "outlasts_manager"
 	OutlastsLimit     Code = "outlasts_limit"
+	NeedsSecondPerson Code = "needs_second_person"
+	ExtendsNothing    Code = "extends_nothing"
 	GroupConflict     Code = "group_conflict" // a limit is reached, or an identity provider decides
 	RequestGone       Code = "request_gone"
 	TooManyRequests   Code = "too_many_requests"
@@ -241,6 +243,7 @@ type groupTexts struct {
 	Added, Removed, Approved, Declined, Withdrawn                                      string
 	UnknownPerson, BadLastDay, BadPeopleCount, BadText, NotAllowed, Conflict, Answered string
 	OutlastsManager, OutlastsLimit, Longest, OwnRequest, ChooseTerm, NoTerm            string
+	SecondPerson, ExtendsNothing                                                       string
 	EndChanged, Unchanged, ExpiresSooner, AccountExpires                               string
 }
 
@@ -274,6 +277,8 @@ func (t *texts) groupSentence(code Code) (sentence string, known bool) {
 		WrongInvitation:   t.Join.WrongCode,
 		OutlastsManager:   g.OutlastsManager,
 		OutlastsLimit:     g.OutlastsLimit,
+		NeedsSecondPerson: g.SecondPerson,
+		ExtendsNothing:    g.ExtendsNothing,
 		VisitExpired:      t.Join.VisitExpired,
 
 		NotAllowedForPerson: t.Organization.NotAllowed,

@@ -2,8 +2,10 @@ package accounts
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -86,7 +88,7 @@ func (s *Service) WithdrawRequest(ctx context.Context, o fsm.Origin, user, id ia
 }
 
 // ApproveRequest adds the person who has asked to the group until that time, and returns the log index. It needs the same permission as
-// adding them directly.
+// adding them directly. Without a time, the membership lasts as long as the group allows.
 func (s *Service) ApproveRequest(ctx context.Context, o fsm.Origin, by By, id iam.ID, until iam.Time) (uint64, error) {
 	return s.answerRequest(ctx, o, by, access.AddMembers, &fsm.AnswerAccessRequest{
 		ID:     id,
@@ -112,7 +114,16 @@ func (s *Service) answerRequest(ctx context.Context, o fsm.Origin, by By, action
 		u, _ := r.User(a.User)
 		cmd.IfVersion = g.Version
 		o.Agent = actor.AgentForMembers(g)
-		return access.MayActFor(actor, action, access.OfMember(g, u).Until(cmd.Until))
+		approves := cmd.Answer == fsm.ApproveRequest
+		if approves && cmd.Until == 0 {
+			cmd.Until = access.LimitOfMemberships(r, g.ID).Shorten(0, s.moment(r).Now)
+		}
+
+		err := access.MayActFor(actor, action, access.OfMember(g, u).Until(cmd.Until))
+		if err == nil && approves && access.MayRenew(r, u, g.ID) && access.IsInGroup(r, u, g.ID) {
+			return MemberChange{Until: cmd.Until, ReplacesEnd: true, By: by}.permitRenewal(r, actor, g, u)
+		}
+		return err
 	}); err != nil {
 		return 0, err
 	}
@@ -122,4 +133,17 @@ func (s *Service) answerRequest(ctx context.Context, o fsm.Origin, by By, action
 		return 0, iam.Errorf(iam.Conflict, "Somebody else is changing the group: try again.")
 	}
 	return res.Index, err
+}
+
+// ErrExtendsNothing is the cause of the refusal to approve a renewal until a time that the membership reaches anyway.
+var ErrExtendsNothing = errors.New("the membership already lasts that long")
+
+// permitRenewal checks the approval of a member's request like a direct extension.
+func (c MemberChange) permitRenewal(r *store.Reader, actor *access.Actor, g iam.Group, u iam.User) error {
+	if end := access.TermsOf(r, u, g.ID).Until; !iam.EndsLater(c.Until, end) {
+		refusal := iam.Invalid("until", "must be later than %s, when the membership ends now", end.Std().Format(time.RFC3339))
+		refusal.Cause = ErrExtendsNothing
+		return refusal
+	}
+	return c.permitMember(r, actor, g, u, true)
 }

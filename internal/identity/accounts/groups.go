@@ -172,7 +172,10 @@ func (c MemberChange) permitMember(r *store.Reader, actor *access.Actor, group i
 		if counts && (terms.Until == c.Until || keepsTerms) {
 			return nil
 		}
-		if prolongs := !counts || iam.EndsLater(c.Until, terms.Until); prolongs && u.ID == c.By.User {
+
+		// If the group requires a second person, AddMembers refuses below, and gives that reason.
+		prolongs := !counts || iam.EndsLater(c.Until, terms.Until)
+		if prolongs && u.ID == c.By.User && !access.NeedsSecondPerson(r, group.ID) {
 			return access.MayActFor(actor, access.ExtendUser, access.OfUser(u))
 		}
 	} else if !isMember && !joins {

@@ -55,6 +55,12 @@ func (s *Service) CreateInvitation(ctx context.Context, n NewInvitation) (out Is
 			return err
 		}
 
+		if n.Until == 0 {
+			for _, group := range i.Groups {
+				i.Until = access.LimitOfMemberships(r, group).Shorten(i.Until, s.moment(r).Now)
+			}
+		}
+
 		out.Titles = access.GroupTitles(r, i.Groups)
 		first, _ := r.Group(i.Groups[0])
 		n.Origin.Agent = actor.AgentForMembers(first)

@@ -95,7 +95,12 @@ func (s *Site) describeOwnRequests(r *store.Reader, user iam.ID, clientID string
 	for _, g := range groups {
 		if slices.Contains(held, g.ID) {
 			page.Joined = append(page.Joined, g.Name)
-		} else if i := slices.IndexFunc(own, func(a iam.AccessRequest) bool { return a.Group == g.ID }); i >= 0 {
+			if !access.MayRenew(r, u, g.ID) {
+				continue
+			}
+		}
+
+		if i := slices.IndexFunc(own, func(a iam.AccessRequest) bool { return a.Group == g.ID }); i >= 0 {
 			page.Requests = append(page.Requests, pages.OwnRequest{
 				ID:       own[i].ID.String(),
 				Group:    g.Name,

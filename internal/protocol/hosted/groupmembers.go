@@ -78,7 +78,7 @@ func (s *Site) changeManagedGroup(ctx context.Context, q *Request, b *iam.Browse
 		_, reply.Index, err = s.Accounts.ChangeMembers(ctx, members)
 	default:
 		page.Person, page.AddTerm = q.Form.Get(fieldPerson), q.term()
-		change, reply.Index, err = s.addMember(ctx, members, page.Person, page.AddTerm)
+		change, reply.Index, err = s.addMember(ctx, members, page.Person, page.AddTerm, page.Limit)
 	}
 
 	reply.Location = addressOf(page.Form, fieldChanged, string(change))
@@ -88,10 +88,10 @@ func (s *Site) changeManagedGroup(ctx context.Context, q *Request, b *iam.Browse
 // addMember adds a person to the group, or gives their membership the chosen end. The form preselects no term, because
 // any default would replace the end of an existing membership unnoticed.
 func (s *Site) addMember(
-	ctx context.Context, members accounts.MemberChange, person string, term pages.Term,
+	ctx context.Context, members accounts.MemberChange, person string, term pages.Term, limit pages.TermLimit,
 ) (_ pages.GroupChange, index uint64, err error) {
 	members.ReplacesEnd = true
-	if members.Until, err = endOfTerm(term, s.Now()); err != nil {
+	if members.Until, err = endOfTerm(term, limit, s.Now()); err != nil {
 		return "", 0, err
 	}
 	if members.Add, err = s.Accounts.People(ctx, members.By, fieldPerson, []string{person}); err != nil {
@@ -122,7 +122,7 @@ func (s *Site) printSlip(ctx context.Context, q *Request, b *iam.Browser, group 
 		return nil, iam.Invalid("max_uses", "must be a number")
 	}
 
-	until, err := endOfTerm(page.InviteTerm, s.Now())
+	until, err := endOfTerm(page.InviteTerm, page.Limit, s.Now())
 	if err != nil {
 		return nil, err
 	}

@@ -108,7 +108,16 @@ func (s *Site) answerRequest(ctx context.Context, q *Request, b *iam.Browser) (p
 		return pages.RequestDeclined, index, err
 	}
 
-	until, err := endOfTerm(q.term(), s.Now())
+	var limit pages.TermLimit
+	if err := s.State.ReadLatest(ctx, func(r *store.Reader) error {
+		a, _ := r.AccessRequest(id)
+		limit = s.termLimit(r, a.Group)
+		return nil
+	}); err != nil {
+		return "", 0, err
+	}
+
+	until, err := endOfTerm(q.term(), limit, s.Now())
 	if err != nil {
 		return "", 0, err
 	}
@@ -122,14 +131,20 @@ func (q *Request) term() pages.Term {
 }
 
 // endOfTerm returns when access ends, and 0 for never. A last day ends at midnight in UTC, as on the command line.
-func endOfTerm(term pages.Term, now iam.Time) (iam.Time, error) {
+// The day on which the limit is reached ends with the limit, because the form names that day.
+func endOfTerm(term pages.Term, limit pages.TermLimit, now iam.Time) (iam.Time, error) {
 	const field = "until"
 	if term.LastDay != "" {
 		day, err := time.Parse(time.DateOnly, term.LastDay)
 		if err != nil {
 			return 0, iam.Invalid(field, "must be a date")
 		}
-		return iam.MembershipEnd(field, day.AddDate(0, 0, 1), now)
+
+		end := day.AddDate(0, 0, 1)
+		if !limit.End.Before(day) && limit.End.Before(end) {
+			end = limit.End
+		}
+		return iam.MembershipEnd(field, end, now)
 	}
 
 	switch term.For {
@@ -159,8 +174,14 @@ func (s *Site) managerFaults(err error) []pages.Fault {
 	if faults := stampFaults(err); faults != nil {
 		return faults
 	}
-	if iam.RuleOf(err) == iam.RuleMaxMembership {
+
+	switch {
+	case iam.RuleOf(err) == iam.RuleMaxMembership:
 		return []pages.Fault{{Code: pages.OutlastsLimit}}
+	case errors.Is(err, access.ErrNeedsSecondPerson):
+		return []pages.Fault{{Code: pages.NeedsSecondPerson}}
+	case errors.Is(err, accounts.ErrExtendsNothing):
+		return []pages.Fault{{Code: pages.ExtendsNothing}}
 	}
 
 	byField := map[string]pages.Fault{

@@ -105,7 +105,7 @@ func requestApproveCommand() *cobra.Command {
 			return err
 		}
 
-		end := "The membership has no end date."
+		end := "The membership has no end date, unless the group limits its length."
 		if until != nil {
 			end = "The membership ends " + shownExpiry(*until) + "."
 		}
