@@ -1,9 +1,8 @@
-import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { Menu, Search, X } from "lucide-react";
-import { useEffect, useRef, useState, useSyncExternalStore } from "react";
+import { useEffect, useRef, useState } from "react";
 import { Link, Redirect, Route, Switch, useLocation } from "wouter";
 import { base } from "./api/base";
-import { causeOf, unanswered } from "./api/client";
 import { useLive } from "./api/live";
 import { useMay } from "./api/may";
 import { grants, session } from "./api/session";
@@ -12,8 +11,9 @@ import { Attention } from "./overview/attention";
 import { Person } from "./person";
 import { Palette } from "./search/palette";
 import { type Screen, screens } from "./screens";
+import { Outage } from "./ui/outage";
 import { Progress } from "./ui/progress";
-import { Note, Trouble } from "./ui/state";
+import { Trouble } from "./ui/state";
 
 export function App() {
 	const own = useQuery({ queryKey: ["session"], queryFn: session, refetchOnWindowFocus: false });
@@ -85,7 +85,7 @@ function Shell({ permitted }: { permitted: Screen[] }) {
 			</header>
 			<Sidebar screens={screens} open={menu} close={() => setMenu(false)} />
 			<main id="main" ref={main} tabIndex={-1}>
-				<Outage patience={1}>What you see may be out of date, and changes can't be saved.</Outage>
+				<Outage patience={1}>What you see may be out of date, and saving may fail.</Outage>
 				<Progress />
 				{may("read:cluster") && <Attention />}
 				<AreaNavigation screens={screens} />
@@ -99,22 +99,4 @@ function Shell({ permitted }: { permitted: Screen[] }) {
 			{palette && <Palette screens={screens} close={() => setPalette(false)} />}
 		</>
 	);
-}
-
-// Outage says once, above everything, why Keystone does not answer: each part of the screen keeps what it knew.
-// patience is how often a request may fail before that.
-function Outage({ patience, children }: { patience: number; children: string }) {
-	const cache = useQueryClient().getQueryCache();
-	const cause = useSyncExternalStore(
-		(changed) => cache.subscribe(changed),
-		() => {
-			const failing = cache.findAll({ type: "active" }).find(({ state }) => state.fetchFailureCount > patience && unanswered(state.fetchFailureReason));
-			return failing && causeOf(failing.state.fetchFailureReason);
-		},
-	);
-	return cause ? (
-		<Note tone="bad">
-			<strong>{children}</strong> {cause} This page reconnects automatically.
-		</Note>
-	) : null;
 }

@@ -1,13 +1,15 @@
 // What the console says when something goes wrong: a harmful setting, a failing receiver, or a lost majority.
 // Usage: node mishaps.js KEYSTONE [TEXT], where TEXT is a part of the names of the steps to run.
 
+import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdir, rename } from "node:fs/promises";
 import { createServer } from "node:http";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { conclude, examine, expect, go, launch, openConsole, photograph, report } from "./browser.js";
+import { promisify } from "node:util";
+import { conclude, examine, expect, go, launch, openConsole, photograph, report, warnedOfLoss } from "./browser.js";
 import { logIn, startEmpty } from "./cluster.js";
 
 const [keystone, only = ""] = process.argv.slice(2);
@@ -43,6 +45,7 @@ async function must(method, path, body) {
 const visit = (path) => page.goto(`${cluster.url}/console${path}`);
 const button = (name) => page.getByRole("button", { name, exact: true });
 const shows = (text, where = page) => where.getByText(text).first().waitFor();
+const appears = (locator) => locator.waitFor({ timeout: 3000 }).then(() => true, () => false);
 
 // startPeer starts an identity provider that knows one client secret. At /gone it is a receiver of events that has closed down.
 async function startPeer() {
@@ -64,6 +67,25 @@ async function startPeer() {
 
 // refusing does something that must make the browser ask, and chooses to stay.
 const refusing = (leave) => Promise.all([page.waitForEvent("dialog").then((question) => question.dismiss()), leave()]);
+
+const settingOf = async (wanted) => (await must("GET", "settings")).settings.find(({ name }) => name === wanted).value;
+
+// lockOut confirms a value that locks the console, does the work, and then runs the command that the console's question has named.
+async function lockOut(name, value, work) {
+	const before = await settingOf(name);
+	await visit(`/settings?open=${name}`);
+	await page.getByLabel("Value").fill(value);
+	await warnedOfLoss(page, `“keystone settings set ${name}=${before}” on a node's machine`);
+	expect("the setting before the confirmation", await settingOf(name), before);
+
+	try {
+		await button("Save").click();
+		await page.getByRole("dialog").waitFor({ state: "detached" });
+		await work();
+	} finally {
+		await promisify(execFile)(resolve(keystone), ["settings", "set", `${name}=${before}`], { cwd: cluster.folder, timeout: longestWait });
+	}
+}
 
 const steps = {
 	async "a list of hosts must keep the console and the public URL open"() {
@@ -211,6 +233,85 @@ const steps = {
 		}
 		await button("Save").click();
 		await shows("Saved. People");
+	},
+
+	async "a save that an outage refuses has one verdict"() {
+		const { id } = await must("POST", "groups", { name: "Day shift" });
+		await visit(`/groups?open=${id}&tab=settings`);
+		await page.getByLabel("Description").fill("Works early");
+
+		const refusals = [
+			["The cluster has no leader at the moment. Nothing was changed: try again in a moment.", undefined, ""],
+			["The change could not be confirmed in time, but it may still have been made.", undefined, ""],
+			["This node cannot reach the leader.", "not_started", "Nothing was saved. "],
+		];
+		for (const [error_description, rule, verdict] of refusals) {
+			const answer = { status: 503, json: { error: "temporarily_unavailable", error_description, rule } };
+			await page.route("**/admin/groups/*", (route) => (route.request().method() === "PATCH" ? route.fulfill(answer) : route.continue()));
+			await button("Save").click();
+			const message = page.getByRole("alert").filter({ hasText: error_description });
+			expect("the message", await message.textContent(), verdict + error_description);
+			await page.unrouteAll();
+		}
+	},
+
+	async "a save that waits during an outage is not confirmed yet"() {
+		const { id } = await must("POST", "groups", { name: "Late shift" });
+		await visit(`/groups?open=${id}&tab=settings`);
+		await page.getByLabel("Description").fill("Works at dusk");
+
+		let endOutage;
+		const outageOver = new Promise((end) => (endOutage = end));
+		await page.route("**/admin/groups/*", (route) => (route.request().method() === "GET" ? route.abort() : outageOver.then(() => route.continue())));
+		await until("the screen has noticed the outage", async () => {
+			await must("POST", "roles", { name: `event-${randomUUID()}` }); // an event makes the screen read again
+			return appears(page.getByText("What you see may be out of date"));
+		});
+		await button("Save").click();
+		await shows("Not confirmed yet");
+		endOutage();
+		await shows(/^Saved\./);
+	},
+
+	async "a new public URL asks first, and says how to undo it"() {
+		await lockOut("KEYSTONE_PUBLIC_URL", `http://${peer}`, async () => {
+			const answer = await fetch(`${cluster.url}/console`, { redirect: "manual", signal: AbortSignal.timeout(longestWait) });
+			expect("where the console has moved", new URL(answer.headers.get("Location"), cluster.url).host, peer);
+		});
+		await visit("/users");
+		await page.getByRole("heading", { name: /^People/ }).waitFor();
+	},
+
+	async "a rate limit that is too low asks first, and the console explains the refusals"() {
+		const explanation = page.getByRole("alert").filter({ hasText: "Too many requests" }).filter({ hasText: "keystone settings set RATE_LIMIT_API" });
+		await lockOut("RATE_LIMIT_API", "1/hour", async () => {
+			await until("the console is refused", async () => {
+				await visit("/users");
+				return appears(explanation);
+			});
+		});
+		await explanation.waitFor({ state: "detached" });
+		await page.getByRole("heading", { name: /^People/ }).waitFor();
+
+		const limited = { status: 429, json: { error: "rate_limit_exceeded", error_description: "Too many requests: the limit is 10/hour.", retry_after: 3600 } };
+		await page.route("**/session/token", (route) => route.fulfill(limited));
+		await page.reload();
+		await shows("The console can't open at the moment", explanation);
+	},
+
+	async "the list of API keys leads to a key's owner"() {
+		await must("POST", "scopes", { name: "read:reports" });
+		await must("POST", "clients", { client_id: "nightly", name: "Nightly", scopes: ["read:reports"], grant_types: ["client_credentials"] });
+		await must("POST", "clients/nightly/api-keys", { name: "Report script", scopes: ["read:reports"] });
+		await visit("/api-keys");
+		await page.getByRole("link", { name: "nightly" }).click();
+		await page.getByRole("heading", { level: 1, name: "Nightly" }).waitFor();
+		await shows("Report script");
+
+		await page.setViewportSize({ width: 390, height: 800 });
+		await visit("/access-report?scope=read:reports");
+		await page.getByRole("row").filter({ hasText: "Report script" }).getByText(/^Until /).waitFor();
+		await examine(page, "access report on a phone");
 	},
 
 	async "without a majority, the console says so, also after a reload, and what was not saved"() {

@@ -55,12 +55,18 @@ export function unanswered(error: unknown): boolean {
 // causeOf is the sentence that explains an error.
 export const causeOf = (error: unknown) => refusal(error)?.error_description ?? "The server is not responding. Check your connection.";
 
-const limited = (error: unknown) => refusal(error)?.error === "rate_limit_exceeded";
+export const limited = (error: unknown) => refusal(error)?.error === "rate_limit_exceeded";
 
 const retry = (failures: number, error: unknown) => unanswered(error) || limited(error) || (failures < 1 && refusal(error)?.error === "invalid_token");
 
 // retryDelay is in milliseconds.
 const retryDelay = (failures: number, error: unknown) => (refusal(error)?.retry_after ?? 0) * 1000 || Math.min(500 * 2 ** failures, 4000);
+
+// A screen asks again before a long rate limit has passed, because somebody may have raised the limit.
+const longestReadDelay = 15_000;
+
+// A change doesn't wait longer than this for the rate limit. It fails, so that somebody can act.
+const longestChangeDelay = 60_000;
 
 export const queries: QueryClient = new QueryClient({
 	mutationCache: new MutationCache({
@@ -75,7 +81,7 @@ export const queries: QueryClient = new QueryClient({
 	}),
 	// With the default networkMode, a browser that is offline would hold a change back without a word, and send it at some later time.
 	defaultOptions: {
-		queries: { retry, retryDelay, staleTime: 2000, networkMode: "always" },
+		queries: { retry, retryDelay: (failures, error) => Math.min(retryDelay(failures, error), longestReadDelay), staleTime: 2000, networkMode: "always" },
 		mutations: { networkMode: "always", retry: (failures, error) => failures < 1 && refusal(error)?.error === "invalid_token" },
 	},
 });
@@ -110,10 +116,11 @@ export async function patiently<T>(request: () => Promise<T>): Promise<T> {
 		try {
 			return await request();
 		} catch (error) {
-			if (!limited(error) || failures === 5) {
+			const delay = retryDelay(failures, error);
+			if (!limited(error) || failures === 5 || delay > longestChangeDelay) {
 				throw error;
 			}
-			await new Promise((resume) => setTimeout(resume, retryDelay(failures, error)));
+			await new Promise((resume) => setTimeout(resume, delay));
 		}
 	}
 }

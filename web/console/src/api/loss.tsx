@@ -55,14 +55,15 @@ let warned = { change: "", at: 0 };
 
 // confirmLoss stops a change that takes access from somebody, and lets it through when the same change is sent again soon afterwards.
 // It may be sent more than once: a form repeats its request if somebody else has changed the row in the meantime.
-export async function confirmLoss(planned: Planned, button = "Save"): Promise<void> {
+// ownWarning is a danger that the server's preview doesn't know.
+export async function confirmLoss(planned: Planned, button = "Save", ownWarning = ""): Promise<void> {
 	const change = JSON.stringify(planned);
 	if (change === warned.change && Date.now() - warned.at < warningLasts) {
 		return;
 	}
 	warned = { change: "", at: 0 };
 	const loss = await preview(planned);
-	const warning = loss && described(loss);
+	const warning = [ownWarning, loss && described(loss)].filter(Boolean).join(" ");
 	if (warning) {
 		warned = { change, at: Date.now() };
 		throw { error_description: `Nothing was changed yet. ${warning} To confirm the change, choose “${button}” again.` };

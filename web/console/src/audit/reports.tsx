@@ -1,6 +1,7 @@
 import { type UseInfiniteQueryResult, useInfiniteQuery } from "@tanstack/react-query";
 import { Download } from "lucide-react";
 import type { ReactNode } from "react";
+import { Link } from "wouter";
 import { call, must, type Schemas } from "../api/client";
 import { clientSource, groupSource, organizationSource, roleSource, scopeSource, useHasOrganizations } from "../api/sources";
 import { partyName } from "../apikeys/made";
@@ -60,8 +61,22 @@ function Rows<T>({ title, query, columns }: { title: string; query: UseInfiniteQ
 
 const kinds: Record<string, string> = { user: "Person", service: "Service", user_key: "Person's API key", service_key: "Service's API key" };
 
+// On a phone, the columns for the dates are hidden, so the dates stand below the name.
+function HolderName({ holder }: { holder: Schemas["Holder"] }) {
+	return (
+		<>
+			<bdi>{holder.name || "A service"}</bdi>
+			{holder.until && <span className="narrow whole">Until {exactly(holder.until)}</span>}
+			<span className="narrow whole">
+				{holder.last_used && "Last used "}
+				<Time at={holder.last_used} empty="No use recorded" />
+			</span>
+		</>
+	);
+}
+
 const holderColumns: Column<Schemas["Holder"]>[] = [
-	["Name", (holder) => <bdi>{holder.name || "A service"}</bdi>],
+	["Name", (holder) => <HolderName holder={holder} />],
 	["Kind", (holder) => <bdi>{[kinds[holder.kind] ?? holder.kind, holder.key_name].filter(Boolean).join(": ")}</bdi>],
 	["Through", (holder) => <bdi>{holder.through}</bdi>],
 	["Until", (holder) => holder.until && exactly(holder.until), true],
@@ -102,8 +117,19 @@ export function AccessReport() {
 	);
 }
 
+// KeyOwner leads to the owner's keys, where a key can be revoked. The ID is absent for somebody who may not see the owner.
+function KeyOwner({ owner }: { owner: Schemas["CredentialParty"] }) {
+	const name = <bdi>{partyName(owner)}</bdi>;
+	if (!owner.id) {
+		return name;
+	}
+
+	const id = encodeURIComponent(owner.id);
+	return <Link href={owner.kind === "client" ? `/clients?open=${id}&tab=api-keys` : `/users?open=${id}&tab=credentials`}>{name}</Link>;
+}
+
 const keyColumns: Column<Schemas["APIKey"]>[] = [
-	["Owner", (key) => <bdi>{key.owner && partyName(key.owner)}</bdi>],
+	["Owner", (key) => key.owner && <KeyOwner owner={key.owner} />],
 	["Name", (key) => <bdi>{key.suspended ? `${key.name} (suspended)` : key.name}</bdi>],
 	["Scopes", (key) => key.scopes.join(" "), true],
 	["Application", (key) => key.application, true],

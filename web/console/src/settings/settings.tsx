@@ -15,6 +15,7 @@ import { Sheet } from "../ui/sheet";
 import { Badge, Empty, Loaded, Note } from "../ui/state";
 import { GracePeriod, readGracePeriod, secondFactor } from "./graceperiod";
 import { MailServer } from "./infrastructure";
+import { lockoutWarning } from "./lockout";
 import { Branding } from "./look";
 import { AddressField, addressSettings } from "./move";
 import { choices, groups, labels, paragraphs, withLabels, yesNo } from "./table";
@@ -186,7 +187,7 @@ function SettingForm({ setting, all, close }: { setting: Setting; all: Setting[]
 		if (name.startsWith("PASSWORD_REQUIRE_")) { // the server would otherwise turn passphrases off
 			settings.PASSWORD_PASSPHRASE_LENGTH = (await readSettings()).row.PASSWORD_PASSPHRASE_LENGTH ?? "";
 		}
-		await confirmLoss({ kind: "settings", change: { settings } });
+		await confirmLoss({ kind: "settings", change: { settings } }, "Save", lockoutWarning(name, setting.value, entered.text(name)));
 		return change(settings);
 	};
 	return (
@@ -214,6 +215,7 @@ function SettingFields({ setting, values }: { setting: Setting; values: Values }
 
 function SettingSheet({ setting, all, changeable, close }: { setting: Setting; all: Setting[]; changeable: boolean; close: () => void }) {
 	const { name, value, default: usual, configured } = setting;
+	const lockout = lockoutWarning(name, value, usual);
 	const fed = useSite() && groups.some(([title, names]) => title === "Passwords" && name in names);
 	return (
 		<Sheet
@@ -228,7 +230,7 @@ function SettingSheet({ setting, all, changeable, close }: { setting: Setting; a
 							{
 								label: "Use the default",
 								icon: Undo2,
-								question: <>Change this setting back to “{shown(setting, usual) || "not set"}”?<WhoLoses kind="settings" change={{ settings: { [name]: null } }} /></>,
+								question: <>Change this setting back to “{shown(setting, usual) || "not set"}”?{lockout && ` ${lockout}`}<WhoLoses kind="settings" change={{ settings: { [name]: null } }} /></>,
 								run: async () => {
 									await change({ [name]: null });
 									close();

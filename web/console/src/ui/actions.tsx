@@ -5,6 +5,7 @@ import { PersonLoses, type Planned, WhoLoses } from "../api/loss";
 import type { Action } from "./action";
 import { anywayOf, Entered } from "./form";
 import { type Menu, MenuChoices, choicesOf } from "./menu";
+import { Unconfirmed } from "./outage";
 import { ignoreHeldEnter } from "./repeat";
 import { Trouble } from "./state";
 import { useDraft } from "./unsaved";
@@ -78,6 +79,7 @@ export function Actions({ actions, menus = [], done }: { actions: (Action | fals
 	return (
 		<>
 			<div aria-live="polite">
+				{running.isPending && <Unconfirmed />}
 				{running.isError && <Trouble error={running.error} />}
 				{running.data}
 			</div>

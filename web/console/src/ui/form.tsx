@@ -1,6 +1,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { createContext, type InputHTMLAttributes, type ReactNode, type RefObject, type SelectHTMLAttributes, useContext, useEffect, useId, useRef, useState } from "react";
 import { refusal } from "../api/client";
+import { Unconfirmed } from "./outage";
 import { ignoreHeldEnter } from "./repeat";
 import { Note, Trouble } from "./state";
 import { useDraft } from "./unsaved";
@@ -85,6 +86,7 @@ export function Form<T>({ submit, send, done, cancel, isSaved = () => true, succ
 			}}
 		>
 			<Faults value={faults}>{children}</Faults>
+			{sending.isPending && <Unconfirmed />}
 			{sending.isError && elsewhere && <Trouble error={sending.error} />}
 			{success && sending.isSuccess && !isChanged && <Note tone="good">{success}</Note>}
 			<div ref={buttons} className="buttons">

@@ -43,8 +43,8 @@ export function Trouble({ error, again }: { error: unknown; again?: () => void }
 	return (
 		<Note tone="bad">
 			<p>
-				{outcome && <strong>{outcome} </strong>}
-				{causeOf(error)}
+				{outcome && <strong>{outcome.verdict} </strong>}
+				{!(problem && outcome?.replacesRefusal) && causeOf(error)}
 			</p>
 			{problem?.details && (
 				<ul>
