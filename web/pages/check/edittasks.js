@@ -45,6 +45,7 @@ export const editTasks = ({ cluster, open, read, create }) => ({
 		await save(form);
 		await page.goto(`${cluster.url}/console/users?open=${id}&tab=history`);
 		await page.getByText('“Ticket "7"”').first().waitFor();
+		await page.context().close();
 	},
 
 	async "keep somebody else's change of a nested field, and of one with its own notation"() {

@@ -14,7 +14,7 @@ const oldAddresses = {
 // firstSections has one search for each kind of page in the manual. The tests of the manual have the whole table.
 const firstSections = {
 	"restore a backup": "Back up › Restore a backup",
-	"restore a backup on kubernetes": "Kubernetes › Restore",
+	"restore a backup on kubernetes": "Back up › Restore a backup on Kubernetes",
 	"disable a user": "Stop access › Disable a user",
 	"keystone user disable": "Commands › keystone user disable",
 };
