@@ -62,7 +62,7 @@ ONLY_SLOW   := $(SLOW_SUITES:%=internal/test/%) $(addprefix bench/,callers compa
 QUICK        = $(filter-out $(addprefix %/,$(ONLY_SLOW)),$(shell go list -e ./fsm ./httpapi ./...))
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
 # These suites kill, damage or measure whole systems of real processes for minutes, so only `make check-release` runs them.
-SYSTEM      := $(addprefix ./internal/test/,procedures hosts simulation) ./bench/...
+SYSTEM      := $(addprefix ./internal/test/,procedures sites history hosts simulation) ./importer/follow ./bench/...
 SLOW         = $(filter-out $(shell go list $(SYSTEM) $(filter ./internal/test/%,$(ON_DISK))),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(ONLY_SLOW:%=./%)))
 # For each change, the race detector watches the quick tests of the concurrent packages that requests pass through.
 REQUEST_PATH := $(patsubst %,./%/...,client cluster store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
@@ -230,7 +230,7 @@ test-without-root: ## Run the quick tests, and the script about unreadable files
 	@$(WITHOUT_ROOT) $(MAKE) --no-print-directory test ARGS=-count=1
 	@$(WITHOUT_ROOT) $(STAGE_TEST) -count=1 -run TestScript/unreadable ./cmd/keystone
 
-test-system: need-tools ## Run the manual's procedures, Linux hosts, simulations, and the tests of the benchmarks
+test-system: need-tools ## Run the manual's procedures, sites, database syncs, Linux hosts, simulations, and the benchmarks' tests
 	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m $(SYSTEM)
 
 test-disk: need-go need-postgres ## Run the tests of crashes and storage on a real disk
@@ -250,8 +250,9 @@ test-long: export REQUIRE_TOOLS := 1
 test-long: export KEYSTONE_TORTURE := 1
 test-long: need-tools ## Run the tests that take too long for make check
 	@$(MAKE) --no-print-directory check-artifacts
-	@$(STAGE_TEST) -timeout 60m -run '^(TestBenchOfSites|TestContinuousBackupFollowsTheProcedures|TestAYearAtSea|TestFleetWithRelease030)$$' \
-	  ./cmd/keystone ./internal/test/compat ./internal/test/procedures ./internal/test/sites
+	@$(STAGE_TEST) -timeout 60m -run '^Test(BenchOfSites|MachinesLookAfterThemselves|OneRootServesKeystoneAndAWebsite)$$' ./cmd/keystone
+	@$(STAGE_TEST) -timeout 60m -run '^(TestContinuousBackupFollowsTheProcedures|TestAYearAtSea|TestFleetWithRelease030)$$' \
+	  ./internal/test/compat ./internal/test/procedures ./internal/test/sites
 
 check-darwin: need-go ## Type-check the code and its tests for macOS
 	GOOS=darwin GOARCH=arm64 go vet -buildtag ./...

@@ -44,6 +44,8 @@ func (s offlineShip) run(line string) string {
 
 // TestOneRootServesKeystoneAndAWebsite follows the guide with real nginx, Chromium and curl.
 func TestOneRootServesKeystoneAndAWebsite(t *testing.T) {
+	need.LongRun(t)
+
 	need.Program(t, "certutil")
 	need.Program(t, "curl")
 	s := offlineShip{T: t, home: t.TempDir(), node: testport.Free(t), proxy: testport.Free(t)}

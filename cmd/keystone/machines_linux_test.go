@@ -12,6 +12,8 @@ import (
 
 // TestMachinesLookAfterThemselves uses one cluster for everything, because each boot takes seconds.
 func TestMachinesLookAfterThemselves(t *testing.T) {
+	need.LongRun(t)
+
 	t.Parallel()
 	r := installRack(t)
 	doChoresBehindNginx(r)
