@@ -229,22 +229,6 @@ const steps = {
 		await admitted(account, { setupCode: await shown(desk, "Setup code") });
 	},
 
-	async "the help desk tells a wrong password from a missing directory entry, and the person can't"() {
-		const account = { username: "dario", password, inDirectory: true };
-		await createAccount(account);
-		const answerTo = async (attempt, reason) => {
-			await refused("the attempt", attempt);
-			await until("the refusal is recorded", async () => JSON.stringify((await read(`users/${account.id}/sign-ins`)).last_refusal ?? "").includes(reason));
-			await openPerson(desk, account);
-			await card(desk, "Latest sign-ins").getByText("Last refused").filter({ hasText: reason }).waitFor();
-			return device.page.getByRole("alert").first().textContent();
-		};
-
-		const toWrongPassword = await answerTo({ username: account.username, password: "a-wrong-guess" }, "has refused the password");
-		directory.remove(account.username);
-		expect("what the person reads", await answerTo(account, "has no entry for this person"), toWrongPassword);
-	},
-
 	async "single sign-on is in the summary and in the history"() {
 		const account = accounts.find(({ needsFactor }) => needsFactor); // who is still signed in
 		const redirect_uri = `http://127.0.0.1:${cluster.sparePort}/callback`;
@@ -259,6 +243,22 @@ const steps = {
 		await card(admin, "Latest sign-ins").getByText("signed in to wiki").waitFor();
 		await openTab(admin, "History");
 		await card(admin, "History").getByText("signed in to wiki").waitFor();
+	},
+
+	async "the help desk tells a wrong password from a missing directory entry, and the person can't"() {
+		const account = { username: "dario", password, inDirectory: true };
+		await createAccount(account);
+		const answerTo = async (attempt, reason) => {
+			await refused("the attempt", attempt);
+			await until("the refusal is recorded", async () => JSON.stringify((await read(`users/${account.id}/sign-ins`)).last_refusal ?? "").includes(reason));
+			await openPerson(desk, account);
+			await card(desk, "Latest sign-ins").getByText("Last refused").filter({ hasText: reason }).waitFor();
+			return device.page.getByRole("alert").first().textContent();
+		};
+
+		const toWrongPassword = await answerTo({ username: account.username, password: "a-wrong-guess" }, "has refused the password");
+		directory.remove(account.username);
+		expect("what the person reads", await answerTo(account, "has no entry for this person"), toWrongPassword);
 	},
 
 	async "a wrong RADIUS secret shows on the application's page"() {
