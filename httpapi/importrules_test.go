@@ -171,18 +171,23 @@ func TestRowFindsItsPersonInAnyFileImport(t *testing.T) {
 }
 
 func TestSecondListOverrulesNothing(t *testing.T) {
-	s := newStack(t)
-	s.sendFile(fileOf("staff.csv", "id,username,email,is_active,groups\n"+
-		"50000,p0,p0@x.example,no,Payroll\n50001,p1,p1@x.example,yes,Payroll\n50002,p2,p2@x.example,yes,Payroll"))
-
+	const staff = "id,username,email,is_active,groups\n" +
+		"ID0,p0,p0@x.example,no,Payroll\nID1,p1,p1@x.example,yes,Payroll\nID2,p2,p2@x.example,yes,Payroll"
 	const canteen = "username,email,is_active,groups\n" +
 		"p0,p0@x.example,yes,Payroll\np1,p1@x.example,yes,Canteen\np2,p2@x.example,no,Canteen\n"
 	const guests = "g0,,yes,\ng1,,yes,\ng2,,yes,\ng3,,yes,"
 
-	// The first file looks like a correction of the staff file, and the second is an import of its own.
-	for _, text := range []string{canteen, canteen + guests} {
-		s.sendFile(fileOf("canteen.csv", text))
-		s.wantStandings(map[string]string{"p0": "false [Payroll]", "p1": "true [Payroll]", "p2": "false [Payroll]"})
+	for name, idPrefix := range map[string]string{"numbers": "5000", "UUIDs": "7c9e6679-7425-40de-944b-e07fc1f90ae"} {
+		t.Run(name, func(t *testing.T) {
+			s := newStack(t)
+			s.sendFile(fileOf("staff.csv", strings.ReplaceAll(staff, "ID", idPrefix)))
+
+			// The first file looks like a correction of the staff file, and the second is an import of its own.
+			for _, text := range []string{canteen, canteen + guests} {
+				s.sendFile(fileOf("canteen.csv", text))
+				s.wantStandings(map[string]string{"p0": "false [Payroll]", "p1": "true [Payroll]", "p2": "false [Payroll]"})
+			}
+		})
 	}
 }
 

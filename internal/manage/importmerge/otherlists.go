@@ -12,9 +12,10 @@ import (
 
 // A person can be in two lists, such as the staff's and the canteen's. This file keeps one from overruling the other.
 
-// hasIDBeyond tells whether the account has an ID, but the row has none. uuid is the row's, or "".
+// hasIDBeyond tells whether the account got an ID from its list, but the row has none. uuid is the row's, or "".
 func (a account) hasIDBeyond(u *api.ImportUser, uuid string) bool {
-	return a.ExternalID != "" && u.ExternalID == "" && uuid == ""
+	hasID := a.ExternalID != "" || !a.ID.IsDerived()
+	return hasID && u.ExternalID == "" && uuid == ""
 }
 
 // whyListIsRefused returns "" unless a row would overrule the list that its account comes from.
