@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -110,9 +111,13 @@ func listUsers(ctx context.Context, cmd *cobra.Command, c *client.Client, q clie
 	}
 
 	page, count, err := readUsers(ctx, cmd, c, q, all || asCSV, printer.add)
+	if err == nil && count == 0 {
+		err = checkFilterNames(ctx, c, q)
+	}
 	if err != nil {
 		return err
 	}
+
 	if err := printer.print(cmd, page); err != nil {
 		return err
 	}
@@ -121,6 +126,31 @@ func listUsers(ctx context.Context, cmd *cobra.Command, c *client.Client, q clie
 		fmt.Fprintf(cmd.ErrOrStderr(), "and %d more. To list all users, add --all.\n", n)
 	}
 	return nil
+}
+
+// checkFilterNames refuses a role, group or organization that does not exist. For such a name the API lists nobody,
+// as the FastAPI service did, so a typing error would look like an answer.
+func checkFilterNames(ctx context.Context, c *client.Client, q client.UserQuery) error {
+	switch {
+	case isUnknown(ctx, q.Role, c.Role):
+		return cli.BadValue("role", "must name an existing role")
+	case isUnknown(ctx, q.Group, c.Group):
+		return cli.BadValue("group", "must name an existing group")
+	case isUnknown(ctx, q.Organization, c.Organization):
+		return cli.BadValue("organization", "must name an existing organization")
+	}
+	return nil
+}
+
+// isUnknown is false for an empty name, and if the caller may not look the name up.
+func isUnknown[T any](ctx context.Context, name string, lookUp func(context.Context, string) (T, error)) bool {
+	if name == "" {
+		return false
+	}
+
+	_, err := lookUp(ctx, name)
+	refusal, isRefused := errors.AsType[*client.Error](err)
+	return isRefused && refusal.Status == http.StatusNotFound
 }
 
 // readUsers calls add with each user of the first page, or of all pages. It returns the first page's numbers with the
