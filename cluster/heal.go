@@ -44,13 +44,9 @@ type healing struct {
 	Kept string `json:"kept,omitempty"`
 }
 
-// SetAside moves the log and the state file of a stopped, damaged node into a subfolder, and returns that folder. At
+// setAside moves the log and the state file of a stopped, damaged node into a subfolder, and returns that folder. At
 // its next start, the node joins its cluster as a new member. Only the name, the folder and the addresses in c are
 // used. If the error is ErrNoPeers, nothing was changed.
-func SetAside(c Config, statePath string) (kept string, err error) {
-	return setAside(c, statePath, nil)
-}
-
 func setAside(c Config, statePath string, damage error) (kept string, err error) {
 	c = c.withDefaults()
 	d, err := openDataDir(c.DataDir, c.Name)

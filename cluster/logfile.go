@@ -247,16 +247,3 @@ func (l *raftLog) Close() error {
 	l.closed.Store(true)
 	return errors.Join(l.store.Close(), l.file.Close())
 }
-
-// mapped calls fn with the address and size of the file's memory mapping, which stays valid while fn runs.
-func (l *raftLog) mapped(fn func(address, size uintptr) error) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closed.Load() {
-		return bolterrors.ErrDatabaseNotOpen
-	}
-	return l.file.Mapped(fn)
-}
-
-// MappedLog calls fn with the address and size of the log's memory mapping, which stays valid while fn runs.
-func (n *Node) MappedLog(fn func(address, size uintptr) error) error { return n.log.mapped(fn) }

@@ -25,10 +25,3 @@ func packedFill(bucket string) float64 {
 	}
 	return 0.9
 }
-
-// Mapped calls fn with the address and size of the memory-mapped file. They are valid until fn returns.
-func (s *Store) Mapped(fn func(address, size uintptr) error) error {
-	return s.View(func(r *Reader) error {
-		return fn(r.file.Address(), uintptr(r.file.Size()))
-	})
-}

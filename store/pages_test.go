@@ -1,70 +1,14 @@
 package store
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 )
-
-// TestMapped looks at the mapped file itself while it is written and mapped to other places.
-func TestMapped(t *testing.T) {
-	s, err := Open(filepath.Join(t.TempDir(), "state.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = s.Close() }()
-
-	update(t, s, func(tx *Tx) { tx.PutUser(user(1, "ann")) })
-	look := func(address, size uintptr) error {
-		if whole := uintptr(os.Getpagesize()); address%whole != 0 || size == 0 {
-			t.Errorf("the file is mapped to %x with %d bytes", address, size)
-		}
-		return nil
-	}
-
-	done := make(chan struct{})
-	var others sync.WaitGroup
-	for range 2 {
-		others.Go(func() {
-			for {
-				select {
-				case <-done:
-					return
-				default:
-				}
-
-				if err := s.Mapped(look); err != nil {
-					t.Error(err)
-				}
-			}
-		})
-	}
-
-	for n := range byte(200) {
-		update(t, s, func(tx *Tx) {
-			u := user(n+2, string(rune('A'+n%26))+string(rune('a'+n/26))+"-user")
-			u.Bio = string(make([]byte, 10_000))
-			tx.PutUser(u)
-		})
-	}
-
-	close(done)
-	others.Wait()
-	check(t, s)
-
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Mapped(look); err == nil {
-		t.Error("a closed file is mapped")
-	}
-}
 
 // TestFreePagesAreKept: a file that was closed says which pages are free, and goes on as one that does not.
 func TestFreePagesAreKept(t *testing.T) {

@@ -171,9 +171,6 @@ func (tx *Tx) ID() uint64 { return tx.tree.txid }
 // Size returns the bytes of the file that bbolt uses.
 func (tx *Tx) Size() int64 { return int64(len(tx.data)) }
 
-// Address returns where the file is mapped, for as long as the transaction lasts.
-func (tx *Tx) Address() uintptr { return tx.file.db.Info().Data }
-
 // Verify checks every page of the state.
 func (tx *Tx) Verify() error {
 	if err := tx.verifyLength(); err != nil {

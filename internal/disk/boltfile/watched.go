@@ -3,12 +3,9 @@ package boltfile
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"runtime/debug"
-	"strconv"
-	"strings"
 	"sync"
 )
 
@@ -168,32 +165,4 @@ type alignedReader struct {
 func (r alignedReader) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := r.file.ReadAt(r.buffer[:len(p)], offset)
 	return copy(p, r.buffer[:n]), err
-}
-
-// Mapped calls fn with each place where this process has mapped the file. Only Linux lists them. The caller must keep
-// bbolt from committing meanwhile, because a commit can move the mapping.
-func (w *Watched) Mapped(fn func(address, size uintptr) error) error {
-	name, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(int(w.raw.Fd())))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-
-	mappings, readErr := os.ReadFile("/proc/self/maps")
-	if err := errors.Join(err, readErr); err != nil {
-		return err
-	}
-
-	for line := range strings.Lines(string(mappings)) {
-		var start, end uintptr
-		if at := strings.IndexByte(line, '/'); at < 0 || line[at:] != name+"\n" {
-			continue
-		}
-		if _, err := fmt.Sscanf(line, "%x-%x r--s", &start, &end); err != nil {
-			continue
-		}
-		if err := fn(start, end-start); err != nil {
-			return err
-		}
-	}
-	return nil
 }
