@@ -21,6 +21,8 @@ deploy/licenses.sh > "$work/context/THIRD-PARTY-LICENSES"
 mkdir -p "$out"
 rm -f "$file"
 
+# No registry is asked, but buildah would fail if these variables named a file that does not exist.
+unset DOCKER_CONFIG REGISTRY_AUTH_FILE
 buildah() { command buildah --root "$work/storage" --runroot "$work/run" --storage-driver vfs "$@"; }
 # Docker's format, because that of OCI has no health check.
 image=$(buildah build --quiet --isolation chroot --pull-never --format docker --platform "linux/$arch" --target prebuilt \
