@@ -58,7 +58,7 @@ SLOW_SUITES := accessmodel backups compat corruption crash history hosts ldap pr
 	$(addprefix testcluster/,admission browsers operation services)
 # These packages have only slow tests or benchmarks, so `make test` would link them in vain.
 ONLY_SLOW   := $(SLOW_SUITES:%=internal/test/%) $(addprefix bench/,callers compact failover ldap radius shift tokens) \
-	cmd/keystone/internal/sshcmd internal/manage/apply internal/node/compaction
+	cmd/keystone/internal/sshcmd internal/manage/apply internal/node/compaction internal/state/vault
 QUICK        = $(filter-out $(addprefix %/,$(ONLY_SLOW)),$(shell go list -e ./fsm ./httpapi ./...))
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
 # These suites kill, damage or measure whole systems of real processes for minutes, so only `make check-release` runs them.

@@ -40,6 +40,8 @@ func TestLock(t *testing.T) {
 
 // TestACMEItems: what is put is there, with all below it when it goes, and there is an end to it.
 func TestACMEItems(t *testing.T) {
+	skipInQuickRun(t, "fills a table to its limit")
+
 	m := start(t)
 	put := func(key, value string) *PutACME { return &PutACME{Key: key, Sealed: []byte(value)} }
 	for _, key := range []string{"a", "a/b", "a/b/c", "ab", "a.b"} {

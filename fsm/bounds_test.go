@@ -31,6 +31,8 @@ func nth(kind byte, n int) iam.ID { return iam.ID{0: kind, 14: byte(n >> 8), 15:
 // what many rows lead to.
 func crowded(t *testing.T) *machine {
 	t.Helper()
+	skipInQuickRun(t, "writes thousands of rows")
+
 	m := peopled(t)
 	m.do(&PutRole{Role: iam.Role{ID: id('r', 5), Name: "crew"}})
 	m.do(&PutRole{Role: iam.Role{ID: id('r', 6), Name: "nobody"}})

@@ -93,6 +93,8 @@ func disagreements(released, table func(old, next iam.Client) bool) (onlyRelease
 }
 
 func TestClientTableDiffersOnlyByName(t *testing.T) {
+	skipInQuickRun(t, "works through a long table")
+
 	was, is := Meta{Version: iam.CommandVersion(iam.OneWayToChange - 1)}, Meta{Version: iam.CommandVersion(version)}
 	tellsSites := func(m Meta) func(old, next iam.Client) bool {
 		return func(old, next iam.Client) bool {

@@ -130,6 +130,8 @@ func TestProviderDisabledBeforeUpgrade(t *testing.T) {
 
 // TestProviderSignOut: many sessions end in bounded steps, and none is continued meanwhile.
 func TestProviderSignOut(t *testing.T) {
+	skipInQuickRun(t, "writes thousands of rows")
+
 	m, p := peopled(t), provider(1, "acme")
 	m.do(&PutProvider{Provider: p})
 	m.do(link(bob, "bob")) // whose turn is last

@@ -84,6 +84,8 @@ func TestEveryCredentialAnswersEveryEvent(t *testing.T) {
 }
 
 func TestCommandsEndCredentialsAsTheTableSays(t *testing.T) {
+	skipInQuickRun(t, "works through a long table")
+
 	for _, kind := range access.Credentials() {
 		t.Run(string(kind.Type), func(t *testing.T) {
 			give := giveCredential[kind.Type]

@@ -110,6 +110,8 @@ func TestKeysReturnWithARemovedRule(t *testing.T) {
 }
 
 func TestRemovedRuleReachesACrowd(t *testing.T) {
+	skipInQuickRun(t, "writes thousands of rows")
+
 	const people = 1200
 	m := withDirectoryRoles(peopled(t))
 	m.write(func(tx *store.Tx, _ Meta) {

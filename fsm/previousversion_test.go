@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"testing"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // A release's own recording covers only the cases that its tests had. So TestPreviousCommandVersion in internal/test/compat also records
@@ -15,6 +17,14 @@ var recordVersion = flag.Uint64("record-version", 0, "with -record: apply the lo
 
 // unreleasedGuards points to each use of a later version's rule. That test fills it, in a build where they are variables.
 var unreleasedGuards = map[string]*iam.VersionRule{}
+
+// skipInQuickRun is need.FullRun for a test whose logs TestPreviousCommandVersion must still replay.
+func skipInQuickRun(t *testing.T, because string) {
+	t.Helper()
+	if *recordTo == "" {
+		need.FullRun(t, because)
+	}
+}
 
 // limitedTo returns the log as a cluster would have it that has not finished its upgrade.
 func (log recordedLog) limitedTo(version uint64) recordedLog {

@@ -74,6 +74,8 @@ func changeAccess(random *rand.Rand, tx *store.Tx, m Meta) {
 // TestSessionEndsIfAccessEverLapsed: whatever is taken and given back, and however late the review comes, a session goes on exactly if
 // its application has admitted it after every log entry.
 func TestSessionEndsIfAccessEverLapsed(t *testing.T) {
+	skipInQuickRun(t, "applies thousands of random commands")
+
 	m, random := peopled(t), rand.New(rand.NewPCG(1, 2))
 	m.do(&CreateUser{User: person(3, "cy")})
 	m.do(&CreateUser{User: person(4, "di")})

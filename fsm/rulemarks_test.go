@@ -82,6 +82,8 @@ func randomFactorRuleChange(random *rand.Rand, r *store.Reader) Command {
 
 // A sign-in without a second factor works if and only if it has been enough at every moment since it was made.
 func TestRelaxingTheSecondFactorRevivesNothing(t *testing.T) {
+	skipInQuickRun(t, "applies thousands of random commands")
+
 	type weakLogin struct {
 		session iam.Session
 		refused bool

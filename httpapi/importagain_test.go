@@ -165,6 +165,8 @@ func TestRefusedRowsOfAFileTakeAccessAway(t *testing.T) {
 }
 
 func TestRefusedTwinInAnotherBatchLeavesTheAccountAlone(t *testing.T) {
+	need.FullRun(t, "imports many batches")
+
 	s := newStack(t)
 	filler := strings.Repeat(",nobody,not an address,\n", 1000) // one batch
 	for name, rows := range map[string][2]string{

@@ -13,9 +13,12 @@ import (
 
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 func TestOpenAPIIsValid(t *testing.T) {
+	need.FullRun(t, "builds the whole OpenAPI document")
+
 	t.Parallel()
 	doc, err := loadDocument(httpapi.OpenAPI("v0-test"))
 	must(t, err)
@@ -26,6 +29,8 @@ func TestOpenAPIIsValid(t *testing.T) {
 }
 
 func TestOpenAPIIsDeterministic(t *testing.T) {
+	need.FullRun(t, "builds the whole OpenAPI document")
+
 	t.Parallel()
 	first := httpapi.OpenAPI("v1")
 	for range 20 {
@@ -121,6 +126,8 @@ func TestOpenAPIReferences(t *testing.T) {
 
 // TestOpenAPIExamples: every example of a body is one that its schema allows, without members that the schema does not name.
 func TestOpenAPIExamples(t *testing.T) {
+	need.FullRun(t, "builds the whole OpenAPI document")
+
 	t.Parallel()
 	doc, err := loadDocument(sealed(httpapi.OpenAPI("v0-test")))
 	must(t, err)

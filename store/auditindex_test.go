@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // appendEvents appends entries whose actor is "ann" in one of 100 cases.
@@ -73,6 +74,8 @@ func wantAnnFound(t *testing.T, s *Store, when string) (lacks uint64) {
 // TestAuditIndexFollowsTheLog searches before and after the index has caught up with each change. Before, the file is
 // as a release without the index leaves it.
 func TestAuditIndexFollowsTheLog(t *testing.T) {
+	need.FullRun(t, "writes thousands of rows")
+
 	path := filepath.Join(t.TempDir(), "state.db")
 	s := openAt(t, path)
 	trim := func(upTo uint64) {

@@ -9,10 +9,13 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // TestBacklog compares a store with plain maps while index entries wait, move on in laps, and are read again after a crash.
 func TestBacklog(t *testing.T) {
+	need.FullRun(t, "writes thousands of rows")
+
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			l := newLayered(t, seed)

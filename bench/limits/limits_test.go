@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/bench"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 func TestVerdicts(t *testing.T) {
@@ -58,6 +59,8 @@ func TestEveryRowHasANameOfItsOwn(t *testing.T) {
 
 // TestInside measures what needs no cluster, for a moment.
 func TestInside(t *testing.T) {
+	need.FullRun(t, "measures for several seconds")
+
 	if raceDetector { // which makes the count meaningless, and a million hits take minutes
 		times = 50_000
 	}

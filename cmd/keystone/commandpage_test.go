@@ -121,6 +121,9 @@ var (
 
 // TestDocumentedCommands: each command that a document tells people to type exists, with its flags.
 func TestDocumentedCommands(t *testing.T) {
+	root := rootCommand()
+	root.InitDefaultHelpCmd()
+
 	found := 0
 	for _, file := range documents(t) {
 		text, err := os.ReadFile(file)
@@ -136,13 +139,13 @@ func TestDocumentedCommands(t *testing.T) {
 		for _, line := range lines {
 			for _, call := range called.FindAllStringSubmatch(line, -1) {
 				found++
-				typed(t, file, ended.Split(call[1], 2)[0])
+				typed(t, root, file, ended.Split(call[1], 2)[0])
 			}
 		}
 
 		for _, call := range inline.FindAllStringSubmatch(fence.ReplaceAllString(string(text), ""), -1) {
 			found++
-			typed(t, file, ended.Split(call[1], 2)[0])
+			typed(t, root, file, ended.Split(call[1], 2)[0])
 		}
 	}
 
@@ -167,10 +170,8 @@ func documents(t *testing.T) []string {
 }
 
 // typed looks the words of a command line up in the tree of commands.
-func typed(t *testing.T, file, line string) {
+func typed(t *testing.T, root *cobra.Command, file, line string) {
 	t.Helper()
-	root := rootCommand()
-	root.InitDefaultHelpCmd()
 	cmd, rest, err := root.Find(strings.Fields(line))
 	if err != nil {
 		t.Errorf("%s: keystone %s: %v", file, line, err)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
@@ -126,6 +127,8 @@ func TestHelperDies(t *testing.T) {
 // TestHelperStops: one that is stopped keeps nobody waiting for longer than the request lasts, is replaced, and then
 // passwords are checked again.
 func TestHelperStops(t *testing.T) {
+	need.FullRun(t, "waits for a timeout")
+
 	h := helped(t, 1)
 	h.helpers.patience = 3 * time.Second
 	made, err := h.Hash(t.Context(), "secret")
@@ -300,6 +303,8 @@ func TestServeHashesIsBounded(t *testing.T) {
 }
 
 func TestSlowHelperFinishesAndIsReported(t *testing.T) {
+	need.FullRun(t, "waits for a timeout")
+
 	t.Parallel()
 	h := helped(t, 1)
 	program := h.helpers.program().Path

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // Salt and hash of the right length, for strings of which only the rest matters.
@@ -15,6 +17,8 @@ const (
 
 // The vectors of the HTTP contract §8, from hashes of the old system.
 func TestVerifyOldSystem(t *testing.T) {
+	need.FullRun(t, "computes many slow hashes")
+
 	h := NewHasher(HasherConfig{})
 	f := func(password, phc string) {
 		t.Helper()

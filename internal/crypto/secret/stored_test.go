@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // vector is a hash that another program made.
@@ -81,6 +82,8 @@ var ofAccents = []vector{
 // TestVerifyForeign: the hashes of other systems fit their password and no other, here and in a process that
 // computes hashes, and are replaced at the next login.
 func TestVerifyForeign(t *testing.T) {
+	need.FullRun(t, "computes many slow hashes")
+
 	for name, h := range map[string]*Hasher{"here": NewHasher(HasherConfig{Params: cheap}), "in a helper": helped(t, 1)} {
 		f := func(v vector, password string) {
 			t.Helper()

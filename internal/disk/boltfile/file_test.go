@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // model is what a file should hold, by bucket and key.
@@ -206,6 +208,8 @@ func corrupt(t *testing.T, path string, data []byte, random *rand.Rand) {
 }
 
 func TestDamageIsNeverServed(t *testing.T) {
+	need.FullRun(t, "damages a file in many ways")
+
 	data, original := sample(t)
 	for name, use := range map[string]func(*File, model, *rand.Rand) error{
 		"open":  nil,

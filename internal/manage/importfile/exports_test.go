@@ -12,6 +12,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 func TestWholeExports(t *testing.T) {
@@ -125,6 +126,8 @@ func workbookWithText(t *testing.T, shared, extra string) string {
 }
 
 func TestWorkbookXMLIsBounded(t *testing.T) {
+	need.FullRun(t, "reads very large files")
+
 	const unreadable, tooLarge = "error: the file cannot be read as a workbook", "error: the workbook is larger than"
 	for name, c := range map[string]struct{ extra, want string }{
 		"nothing":            {"<!-- " + strings.Repeat("<a>", 5000) + " -->", enabled},

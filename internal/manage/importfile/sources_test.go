@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/xuri/excelize/v2"
+
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 func TestWhatOtherProgramsWrite(t *testing.T) {
@@ -108,6 +110,8 @@ func TestWorkbook(t *testing.T) {
 }
 
 func TestLimitsOfSizeAndDepth(t *testing.T) {
+	need.FullRun(t, "reads very large files")
+
 	nested := func(depth int, name string) string {
 		return `{"realm":"a","groups":[` + strings.Repeat(`{"name":"`+name+`","subGroups":[`, depth) + strings.Repeat("]}", depth) + "]}"
 	}

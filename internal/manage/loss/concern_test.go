@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testorg"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -201,6 +202,8 @@ func count(ctx context.Context, c *Comparison) *api.AccessLoss {
 }
 
 func TestConcernMissesNobody(t *testing.T) {
+	need.FullRun(t, "works through a long table")
+
 	seen := map[string]bool{}
 	for seed := range uint64(3) {
 		w := newWorld(t, seed)

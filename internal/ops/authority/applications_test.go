@@ -23,6 +23,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/certfile"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -288,6 +289,8 @@ func losesContestedName(t *testing.T, c *ship, s *Service) {
 }
 
 func TestWideningDisturbsNoDevice(t *testing.T) {
+	need.FullRun(t, "creates many RSA keys")
+
 	c := newShip(t)
 	s := c.node("10.0.0.7")
 	rootOf(t, s)

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/state/vault"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/teststate"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -51,6 +52,8 @@ func verify(leaf, root *x509.Certificate, name string, at time.Time) error {
 }
 
 func TestClusterAuthority(t *testing.T) {
+	need.FullRun(t, "creates many RSA keys")
+
 	state, sealer := teststate.New(t), secret.NewSealer(secret.NewClusterSecret())
 	now := state.Now().Std()
 	newNode := func(ldaps string) *Service {

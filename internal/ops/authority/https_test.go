@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/state/vault"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/teststate"
 )
 
@@ -62,6 +63,8 @@ func httpsLeaf(t *testing.T, s *Service, host string) *x509.Certificate {
 }
 
 func TestHTTPSAuthority(t *testing.T) {
+	need.FullRun(t, "creates many RSA keys")
+
 	c := newShip(t)
 	a := c.node("10.0.0.7")
 	first := rootOf(t, a)
@@ -131,6 +134,8 @@ func TestHTTPSAuthority(t *testing.T) {
 }
 
 func TestFirstRootWorksAtTheSharedAddressOfALaterNode(t *testing.T) {
+	need.FullRun(t, "creates many RSA keys")
+
 	before := machineNames
 	t.Cleanup(func() { machineNames = before })
 	machineNames = func() []string { return []string{"10.0.0.8", "10.0.0.10"} }
@@ -161,6 +166,8 @@ func TestChangingAddressesNeverFillTheRoot(t *testing.T) {
 }
 
 func TestDevicesKeepTheirAuthority(t *testing.T) {
+	need.FullRun(t, "creates many RSA keys")
+
 	c := newShip(t)
 	before, after := c.node("10.0.0.7"), c.node("10.0.0.7")
 	before.HTTPS = ""

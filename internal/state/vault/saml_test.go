@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/state/vault"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/teststate"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -16,6 +17,8 @@ import (
 // TestLostSAMLKey: a restore under another cluster secret replaces the data keys, and with them the SAML keys are lost. One rotation
 // mends that, also where the next certificate was published.
 func TestLostSAMLKey(t *testing.T) {
+	need.FullRun(t, "creates many RSA keys")
+
 	state := teststate.New(t)
 	sealer := secret.NewSealer(secret.NewClusterSecret())
 	fresh := func() *vault.SAML { // as after a start

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/state/view"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -91,6 +92,8 @@ func numberedUser(number byte) iam.User {
 
 // TestNarrowedAnswersEqualFreshOnes writes up to three rows at a time, in any order, and compares each answer with that of a new view.
 func TestNarrowedAnswersEqualFreshOnes(t *testing.T) {
+	need.FullRun(t, "applies thousands of random commands")
+
 	f := build(t)
 	random := rand.New(rand.NewPCG(2, 2))
 	newIDs := func() []iam.ID { return []iam.ID{iam.NewID(), iam.NewID(), iam.NewID()} }

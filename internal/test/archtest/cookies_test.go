@@ -7,11 +7,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // TestCookiesFollowAllThatTheyRead finds each table that the check of a website's cookie can read, on any branch. If
 // the view ignored writes to such a table, a cached cookie could outlive a revocation.
 func TestCookiesFollowAllThatTheyRead(t *testing.T) {
+	need.FullRun(t, "type-checks the source")
+
 	const (
 		check    = "(*" + module + "internal/protocol/oauth.Service).admitVisitor"
 		follower = "(*" + module + "internal/state/view.rights).outdateCookies"
