@@ -58,12 +58,16 @@ SLOW_SUITES := accessmodel backups compat corruption crash history hosts ldap pr
 	$(addprefix testcluster/,admission browsers operation services)
 # These packages have only slow tests or benchmarks, so `make test` would link them in vain.
 ONLY_SLOW   := $(SLOW_SUITES:%=internal/test/%) $(addprefix bench/,callers compact failover ldap radius shift tokens) \
-	cmd/keystone/internal/sshcmd internal/manage/apply internal/node/compaction internal/state/vault
-QUICK        = $(filter-out $(addprefix %/,$(ONLY_SLOW)),$(shell go list -e ./fsm ./httpapi ./...))
+	internal/manage/apply internal/node/compaction internal/state/vault
+# The tests of these packages link the whole program, which takes much longer than running them.
+SLOW_TO_LINK := $(filter-out %/cli,$(wildcard cmd/keystone/internal/*)) importer importer/source \
+	$(addprefix internal/,manage/accessreport node/localtime ops/safekeeping test/testcluster)
+NOT_QUICK   := $(ONLY_SLOW) $(SLOW_TO_LINK)
+QUICK        = $(filter-out $(addprefix %/,$(NOT_QUICK)),$(shell go list -e ./fsm ./httpapi ./...))
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
 # These suites kill, damage or measure whole systems of real processes for minutes, so only `make check-release` runs them.
 SYSTEM      := $(addprefix ./internal/test/,procedures sites history hosts simulation) ./importer/follow ./bench/...
-SLOW         = $(filter-out $(shell go list $(SYSTEM) $(filter ./internal/test/%,$(ON_DISK))),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(ONLY_SLOW:%=./%)))
+SLOW         = $(filter-out $(shell go list $(SYSTEM) $(filter ./internal/test/%,$(ON_DISK))),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(NOT_QUICK:%=./%)))
 # For each change, the race detector watches the quick tests of the concurrent packages that requests pass through.
 REQUEST_PATH := $(patsubst %,./%/...,client cluster store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
 RACE_QUICK   = $(filter-out $(shell go list ./httpapi $(SEQUENTIAL)),$(filter $(shell go list $(REQUEST_PATH)),$(shell go list $$($(SUITES) concurrent))))
@@ -85,7 +89,7 @@ test test-all test-slow test-system test-disk test-long lint: export GOGC ?= 300
 test: need-go ## Run the quick tests, which need only Go; one package with ONLY=./store
 	@echo "Compiling the tests. The first results can take a few minutes."
 	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(or $(ONLY),$(QUICK)) $(ARGS)
-	@echo "Left out: tests that start a cluster, a database or another program, and these suites in internal/test:"
+	@echo "Left out: slow tests, such as those with a cluster or a database, most tests of commands, and these suites in internal/test:"
 	@echo "  $(SLOW_SUITES)"
 	@echo "make test-all runs them too."
 

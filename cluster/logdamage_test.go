@@ -19,6 +19,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -60,6 +61,8 @@ func overwrite(t *testing.T, path string, data []byte) {
 }
 
 func TestLogDamageIsDetected(t *testing.T) {
+	need.FullRun(t, "damages a file in many ways")
+
 	replace := func(old, changed string) func(now, earlier []byte) []byte {
 		return func(now, _ []byte) []byte { return bytes.ReplaceAll(now, []byte(old), []byte(changed)) }
 	}
@@ -145,6 +148,8 @@ func TestMarkMayLagOneWrite(t *testing.T) {
 
 // Whichever bit changes under an open log, it returns the right entry or reports damage.
 func TestOpenLogNeverReturnsDamage(t *testing.T) {
+	need.FullRun(t, "damages a file in many ways")
+
 	for seed := range uint64(40) {
 		random, log := rand.New(rand.NewPCG(seed, 0)), sampleLog(t)
 		data, size := readFile(t, log.path), os.Getpagesize()

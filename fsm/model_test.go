@@ -63,6 +63,8 @@ const modelSteps = 40
 
 func checkModel(t *testing.T, rule modelRule) {
 	t.Helper()
+	skipInQuickRun(t, "applies thousands of random commands")
+
 	reached := map[string]bool{}
 	dir := t.TempDir()
 	runs := 0

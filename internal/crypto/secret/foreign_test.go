@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // The passwords that the libraries below were given.
@@ -149,6 +150,8 @@ var foreignHashes = []struct{ form, library, password, hash string }{
 // TestForeignHashes: what other systems stored lets its owner in, and nobody with another password, and the next login
 // replaces it.
 func TestForeignHashes(t *testing.T) {
+	need.FullRun(t, "computes many slow hashes")
+
 	h := NewHasher(HasherConfig{Peppers: testPeppers})
 	for _, v := range foreignHashes {
 		t.Run(v.form+" of "+v.library, func(t *testing.T) {
