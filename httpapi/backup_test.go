@@ -13,14 +13,11 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestEncryptedBackup: somebody who has just logged in gets a backup that only the passphrase opens.
 func TestEncryptedBackup(t *testing.T) {
-	need.FullRun(t, "derives a key from a passphrase")
-
 	var later atomic.Int64
 	s := newStack(t, func(c *httpapi.Config) {
 		c.Login.Now = func() iam.Time { return iam.Now().Add(time.Duration(later.Load())) }

@@ -12,7 +12,6 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // makeClient makes a client as the operator does.
@@ -28,8 +27,6 @@ func (s *stack) makeClient(json string) api.Client {
 // TestAudience: a token that was made for others is good for nothing here but its own life, on every
 // route of the table.
 func TestAudience(t *testing.T) {
-	need.FullRun(t, "calls every route")
-
 	s := newStack(t)
 	shop := s.makeClient(`{"client_id":"shop","name":"Shop","audiences":["https://shop.example"]}`)
 	both := s.makeClient(`{"client_id":"both","name":"Both","audiences":["https://shop.example","keystone-auth"]}`)
@@ -179,8 +176,6 @@ func TestETag(t *testing.T) {
 
 // TestAllow: what the header lists is answered, and nothing else is.
 func TestAllow(t *testing.T) {
-	need.FullRun(t, "calls every route")
-
 	s := newStack(t)
 	paths := map[string][]string{}
 	for _, r := range httpapi.Routes() {

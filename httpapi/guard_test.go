@@ -11,7 +11,6 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // aboutOtherThings are the administrative paths under which nothing changes a person, a client or a group.
@@ -82,7 +81,6 @@ func (s *stack) makeFinance() {
 // TestRoutesAgreeWithAllowedActions: a route refuses exactly when its action is missing from the row's allowed_actions. So no route
 // has a guard of its own, and the console's buttons are right.
 func TestRoutesAgreeWithAllowedActions(t *testing.T) {
-	need.FullRun(t, "works through a long table")
 	s := newStack(t)
 	s.makeFinance()
 	s.asOperator(patch("/admin/settings", `{"settings":{"KEYSTONE_PUBLIC_URL":"https://auth.example.org"}}`))

@@ -9,7 +9,6 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // statuses sends requests all at once, from one address, and counts what comes back.
@@ -41,8 +40,6 @@ func repeated(n int, one func(int) call) (calls []call) {
 // TestOnlyGuessesCount: with the limits of the documents, whoever has the right password or secret comes in, however
 // many they are behind one address.
 func TestOnlyGuessesCount(t *testing.T) {
-	need.FullRun(t, "sends many guesses")
-
 	s := newStack(t, withLimits(ratelimit.Defaults()))
 	names := s.people(30)
 	f := func(what string, want int, calls []call) {
@@ -72,8 +69,6 @@ func TestOnlyGuessesCount(t *testing.T) {
 // TestGuessesAreBounded: one address gets few answers, whether it asks about one account or many, one after another
 // or all at once.
 func TestGuessesAreBounded(t *testing.T) {
-	need.FullRun(t, "sends many guesses")
-
 	s := newStack(t, withLimits(ratelimit.Defaults()), func(c *httpapi.Config) { adjust(c, func(s *iam.Settings) { s.Lockout.Attempts = 1000 }) })
 	names := s.people(40)
 	if got := s.statuses(repeated(40, func(int) call { return post("/auth/token", loginBody(names[0], "Wrong-1-horse")) })); got[401] != 5 || got[429] != 35 {

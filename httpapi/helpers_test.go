@@ -47,6 +47,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/state/settings"
 	"github.com/keystone-auth/keystone/internal/state/vault"
 	"github.com/keystone-auth/keystone/internal/state/view"
+	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 	"github.com/keystone-auth/keystone/store"
@@ -141,6 +142,12 @@ func adjust(c *httpapi.Config, change func(*iam.Settings)) {
 
 // newStack starts a node with an admin, two users and a confidential client.
 func newStack(t testing.TB, options ...option) *stack {
+	need.FullRun(t, "starts a whole server")
+	return newCoreStack(t, options...)
+}
+
+// newCoreStack is newStack for the few tests of the main requests, which make test runs too.
+func newCoreStack(t testing.TB, options ...option) *stack {
 	t.Helper()
 	if t, isTest := t.(*testing.T); isTest {
 		t.Parallel()

@@ -10,7 +10,6 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 const oneCreated, oneUpdated, oneUnchanged, oneRefused = "user +1 ~0 =0 !0", "user +0 ~1 =0 !0", "user +0 ~0 =1 !0", "user +0 ~0 =0 !1"
@@ -122,7 +121,6 @@ func TestImportFileRestrictsAShellLater(t *testing.T) {
 }
 
 func TestRefusedRowsOfAFileTakeAccessAway(t *testing.T) {
-	need.FullRun(t, "works through a long table")
 	const header = "id,username,email,roles,groups,expires_at,password_hash\n,coco,coco@example.org,admin;Night shift;boss,Deck;Galley;Bridge,,\n"
 	s := newStack(t)
 	send := func(row, password string, refused int) api.User {
@@ -165,8 +163,6 @@ func TestRefusedRowsOfAFileTakeAccessAway(t *testing.T) {
 }
 
 func TestRefusedTwinInAnotherBatchLeavesTheAccountAlone(t *testing.T) {
-	need.FullRun(t, "imports many batches")
-
 	s := newStack(t)
 	filler := strings.Repeat(",nobody,not an address,\n", 1000) // one batch
 	for name, rows := range map[string][2]string{
@@ -207,7 +203,6 @@ func TestHalfReadRowOnlySuspendsItsUser(t *testing.T) {
 }
 
 func TestCorrectingARefusedRow(t *testing.T) {
-	need.FullRun(t, "works through a long table")
 	s := newStack(t)
 	send := func(name, columns, cells string) api.User {
 		get[api.ImportFileReport](s, uploadOf(t, fileOf(name+".csv", "username,"+columns+"\n"+name+","+cells+"\n")).as(s.admin.AccessToken))

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 func (s *stack) sendFile(file api.ImportFileRequest) api.ImportFileReport {
@@ -275,8 +274,6 @@ func TestBrakeHoldsForAFile(t *testing.T) {
 
 // The node proposes only the changed rows of a large batch.
 func TestLargeFileWithFewChanges(t *testing.T) {
-	need.FullRun(t, "imports many batches")
-
 	s := newStack(t)
 	s.upload(completeFile("staff.csv", staffRows(0, 40)), "user +40 ~0 =0 !0")
 	s.upload(completeFile("staff.csv", staffRows(0, 38)+"50038,p38,p38@x.example,no"), "user +0 ~1 =38 !0")

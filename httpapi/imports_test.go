@@ -12,7 +12,6 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -352,8 +351,6 @@ func TestImportTakesAway(t *testing.T) {
 
 // TestImportOfTooMuch: a batch that is no command is refused as a whole, and one of the size that is promised is taken.
 func TestImportOfTooMuch(t *testing.T) {
-	need.FullRun(t, "imports many batches")
-
 	s := &source{stack: newStack(t)}
 	var some []api.ImportUser
 	size := 0

@@ -8,7 +8,6 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -78,7 +77,6 @@ func TestFileWithUnreadableDates(t *testing.T) {
 }
 
 func TestFileRemovesAPassword(t *testing.T) {
-	need.FullRun(t, "works through a long table")
 	s, hash := newStack(t), cheapHash(t)
 	for user, form := range map[string]string{
 		"ada": "username,password_hash\nada,%s\n",

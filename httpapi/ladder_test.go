@@ -9,7 +9,6 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // makeUser makes a user with [password] and returns a token for all that it holds.
@@ -101,7 +100,6 @@ func TestNobodyGains(t *testing.T) {
 
 // TestReadingTakesReading: each list of the administration opens with read:x alone, and changes nothing with it.
 func TestReadingTakesReading(t *testing.T) {
-	need.FullRun(t, "works through a long table")
 	s := newStack(t)
 	for _, r := range httpapi.Routes() {
 		if r.Permission == "" || strings.HasSuffix(r.Permission, ":profile") || r.Permission == iam.ScopeReadEvents { // what is the caller's own

@@ -23,7 +23,6 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
@@ -58,8 +57,6 @@ func (s *stack) dial() net.Conn {
 // of which waits for an answer before the next. The server keeps and uses its buffers again: an answer
 // with another's data in it would be the worst that this program can do.
 func TestPipelinedAnswersAreNotMixedUp(t *testing.T) {
-	need.FullRun(t, "sends thousands of requests")
-
 	s := newStack(t)
 	names := s.people(100)
 	tokens := make([]string, len(names))

@@ -13,7 +13,6 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // withinOneMinute sets the default limits, and stops their clock, so that a busy machine changes no count.
@@ -173,8 +172,6 @@ func TestLimitsSpareBackends(t *testing.T) {
 }
 
 func TestGuessesThroughABackendAreBounded(t *testing.T) {
-	need.FullRun(t, "sends many guesses")
-
 	s := newStack(t, withinOneMinute, func(c *httpapi.Config) { adjust(c, func(s *iam.Settings) { s.Lockout.Attempts = 1000 }) })
 	s.exhaust(20, 401, passwordGrant(api.Client{ClientID: "demo", ClientSecret: "guess"}, "alice", password))
 	s.exhaust(5, 400, passwordGrant(s.client, "alice", "wrong"))

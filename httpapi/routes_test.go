@@ -17,14 +17,11 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // TestEveryRouteAsksForItsCaller goes through the table itself, so that a new route is covered by
 // being there.
 func TestEveryRouteAsksForItsCaller(t *testing.T) {
-	need.FullRun(t, "calls every route")
-
 	s := newStack(t)
 	for _, r := range httpapi.Routes() {
 		c := call{method: r.Method, path: strings.ReplaceAll(r.Path, "{id}", iam.NewID().String())}
@@ -64,8 +61,6 @@ func TestEveryRouteAsksForItsCaller(t *testing.T) {
 // TestCommonHeaders: every answer has them, an error too, and what concerns credentials is kept by
 // no cache.
 func TestCommonHeaders(t *testing.T) {
-	need.FullRun(t, "calls every route")
-
 	s := newStack(t)
 	paths := []string{"/nope"}
 	for _, r := range httpapi.Routes() {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -41,8 +40,6 @@ func membersPatch(op, members string) string {
 }
 
 func TestADirectorysChangesAreLimited(t *testing.T) {
-	need.FullRun(t, "makes 50,000 changes")
-
 	s := newStack(t, withLimits(ratelimit.Set{API: ratelimit.Defaults().API}))
 	acme, beta := newCustomer(s, "acme", "Bearer"), newCustomer(s, "beta", "Bearer")
 	leaver := acme.create("/Users", `{"userName":"leaver"}`)
@@ -108,8 +105,6 @@ func TestADirectorysChangesAreLimited(t *testing.T) {
 }
 
 func TestAPatchWithTooManyValuesIsRefused(t *testing.T) {
-	need.FullRun(t, "sends thousands of values")
-
 	acme := newCustomer(newStack(t), "acme", "Bearer")
 	lena := "/Users/" + acme.lena
 	emails := func(n int) string {
