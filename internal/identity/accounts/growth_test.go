@@ -27,6 +27,11 @@ func withStaff(t *testing.T, n int) (*teststate.State, *accounts.Service) {
 			tx.PutUser(u.InOrganization(acme.ID))
 		}
 	})
+
+	// A flush in the background would count as the work of a job.
+	if err := state.Store.Flush(); err != nil {
+		t.Fatal(err)
+	}
 	return state, accounts.New(people)
 }
 
