@@ -48,6 +48,7 @@ var checks = []check{
 	clientRatesAreBounded,
 
 	// Audit, reports and settings
+	radiusTextsWereLogged,
 	groupsWithRequestsAreListed,
 	stoppedWebhooksAreFindings,
 }
