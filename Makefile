@@ -59,9 +59,9 @@ SLOW_SUITES := accessmodel backups compat corruption crash history hosts ldap pr
 # These packages have only slow tests or benchmarks, so `make test` would link them in vain.
 ONLY_SLOW   := $(SLOW_SUITES:%=internal/test/%) $(addprefix bench/,callers compact failover ldap radius shift tokens) \
 	internal/manage/apply internal/node/compaction internal/state/vault
-# The tests of these packages link the whole program, which takes much longer than running them.
-SLOW_TO_LINK := $(filter-out %/cli,$(wildcard cmd/keystone/internal/*)) importer importer/source \
-	$(addprefix internal/,manage/accessreport node/localtime ops/safekeeping test/testcluster)
+# The tests of these packages link most of the program, which takes much longer than running them.
+SLOW_TO_LINK := $(filter-out %/cli,$(wildcard cmd/keystone/internal/*)) importer $(addprefix importer/,draft export schema source verify) \
+	$(addprefix internal/,manage/accessreport node node/applyfile node/localtime ops/safekeeping test/testcluster)
 NOT_QUICK   := $(ONLY_SLOW) $(SLOW_TO_LINK)
 QUICK        = $(filter-out $(addprefix %/,$(NOT_QUICK)),$(shell go list -e ./fsm ./httpapi ./...))
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile

@@ -22,6 +22,8 @@ func (*keptEffects) Reset(store.Mark) {}
 // TestEffectsRebuildTheState writes the effects of any log into a state that applies no command. The state hash leaves
 // out Meta, so the test compares that after each entry.
 func TestEffectsRebuildTheState(t *testing.T) {
+	skipInQuickRun(t, "applies thousands of random commands")
+
 	dir, run := t.TempDir(), 0
 	rapid.Check(t, func(rt *rapid.T) {
 		run++

@@ -207,6 +207,8 @@ func beyondLimits(r *store.Reader, was, u iam.User) string {
 // TestOrganizationsStayApart: no sequence of commands by one organization's administrator, directory and provider
 // changes anything outside it, or gives its accounts more than it may give.
 func TestOrganizationsStayApart(t *testing.T) {
+	skipInQuickRun(t, "applies thousands of random commands")
+
 	founded := withOrganizations(t)
 	for n, user := range []iam.ID{ann, bob, boltAdmin, boltWorker, acmeWorker} {
 		founded.do(login(founded, user, n+1))

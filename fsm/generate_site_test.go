@@ -210,6 +210,8 @@ func openingWithSites(t *rapid.T, h *hints, isSite bool) []Command {
 
 // TestSitesHold is TestEveryStepHolds and TestReplicasAgree for a site or a center.
 func TestSitesHold(t *testing.T) {
+	skipInQuickRun(t, "applies thousands of random commands")
+
 	reached, dir, run := map[string]bool{}, t.TempDir(), 0
 	rapid.Check(t, func(rt *rapid.T) {
 		run++

@@ -240,6 +240,8 @@ func TestImportAuditsClients(t *testing.T) {
 
 // The batch changes fewer rows than maxWork, but with its audit entries it has more.
 func TestAuditEntriesLeaveRoomForRevocations(t *testing.T) {
+	skipInQuickRun(t, "writes thousands of rows")
+
 	s := auditedImport(t)
 	everybody := make([]ImportedUser, 900)
 	for n := range everybody {

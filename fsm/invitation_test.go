@@ -230,6 +230,8 @@ func TestAccessRequestsAreBounded(t *testing.T) {
 // TestInvitationsAndRequestsHold: whatever the order of commands, a refusal changes nothing, no invitation leads into a group
 // that administers, and two machines agree.
 func TestInvitationsAndRequestsHold(t *testing.T) {
+	skipInQuickRun(t, "applies thousands of random commands")
+
 	accepted, dir, run := map[Kind]bool{}, t.TempDir(), 0
 	drawn := slices.Concat(invitationKinds, invitationKinds, []Kind{kindChangeMembers, kindPutGroup, kindDeleteGroup})
 	rapid.Check(t, func(rt *rapid.T) {

@@ -84,6 +84,8 @@ func count(b bool) int {
 // TestReplicasAgree feeds one log to machines in every way that a cluster may: in batches of its own
 // making, with a restart and a second delivery, and by a snapshot and the tail behind it.
 func TestReplicasAgree(t *testing.T) {
+	skipInQuickRun(t, "applies thousands of random commands")
+
 	dir, run := t.TempDir(), 0
 	rapid.Check(t, func(rt *rapid.T) {
 		run++

@@ -17,6 +17,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // model is what a bucket should hold.
@@ -234,6 +235,8 @@ func leave(t *testing.T, s *Store, path string) {
 
 // TestLayers compares a store with plain maps, whatever lies in the file, frozen, and over both.
 func TestLayers(t *testing.T) {
+	need.FullRun(t, "writes thousands of rows")
+
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			l := newLayered(t, seed)

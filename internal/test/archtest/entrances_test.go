@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // graphOfState returns the uses in package state, and in the packages below it that know the store.
@@ -21,6 +23,8 @@ func graphOfState(t *testing.T) useGraph {
 }
 
 func TestEachQuestionHasOneEntrance(t *testing.T) {
+	need.FullRun(t, "type-checks the source")
+
 	g := graphOfState(t)
 	t.Run("the owner is asked before each command that admits somebody", g.testOwnerIsAsked)
 	t.Run("each type of row is classified for organizations", g.testRowsAreClassified)

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // mayReadMessages lists the files that may look at the words of a message, and whose messages those are.
@@ -69,6 +71,8 @@ func readsMessage(node ast.Node) bool {
 }
 
 func TestNoCodeReadsMessages(t *testing.T) {
+	need.FullRun(t, "inspects all of the source")
+
 	for _, f := range sources(t) {
 		if f.isTest() || strings.HasPrefix(f.name, "internal/test/") || mayReadMessages[f.name] != "" {
 			continue
