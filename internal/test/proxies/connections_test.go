@@ -1,14 +1,15 @@
 package proxies_test
 
 import (
+	"crypto/tls"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -36,8 +37,8 @@ func TestProxiesKeepTheirConnections(t *testing.T) {
 		t.Cleanup(website.Close)
 		s.application = website.Listener.Addr().String()
 
-		relay, opened := countConnections(t, s.Leader().Running().HTTP())
-		file := s.generate(api.ProxyOptions{Clients: []string{"app"}, Nodes: []string{"https://" + relay}, NodeCA: s.ca.File})
+		nodeURL := "https://" + s.Leader().Running().HTTP()
+		file := s.generate(api.ProxyOptions{Clients: []string{"app"}, Nodes: []string{nodeURL}, NodeCA: s.ca.File})
 
 		expectKept := func(t *testing.T, file string, visitors, checks int) {
 			stage := *s
@@ -46,10 +47,10 @@ func TestProxiesKeepTheirConnections(t *testing.T) {
 
 			visit := stage.crowd(t, visitors)
 			visit(20 * visitors) // fills the proxy's pool
-			before := opened.Load()
+			before := stage.connectionsWithChecks(nodeURL)
 			visit(checks)
 
-			added := int(opened.Load() - before)
+			added := stage.connectionsWithChecks(nodeURL) - before
 			if t.Logf("%d new connections for %d checks", added, checks); before == 0 || added > checks/100 {
 				t.Errorf("the proxy does not keep its connections: it had opened %d before", before)
 			}
@@ -116,36 +117,23 @@ func statusOf(transport *http.Transport, r *http.Request) (int, error) {
 	return answer.StatusCode, err
 }
 
-// countConnections returns the address of a relay to a node, and the number of connections that it has accepted.
-func countConnections(t *testing.T, node string) (address string, opened *atomic.Int64) {
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
-	t.Cleanup(func() { listener.Close() })
+var checkConnections = regexp.MustCompile(`(?m)^keystone_token_check_connections_total (\d+)$`)
 
-	pass := func(to, from net.Conn) {
-		io.Copy(to, from)
-		to.Close()
+// connectionsWithChecks returns how many connections have brought a check to the node. Others say nothing about what a
+// proxy keeps: Caddy 2.6 abandons a handshake if a kept connection serves the request first, which is common on a busy machine.
+func (s *stage) connectionsWithChecks(nodeURL string) int {
+	transport := &http.Transport{
+		TLSClientConfig:   &tls.Config{RootCAs: s.ca.Pool, ServerName: hostNames[0]},
+		DisableKeepAlives: true,
 	}
+	answer := must((&http.Client{Transport: transport}).Get(nodeURL + "/metrics"))(s.t)
+	defer answer.Body.Close()
 
-	opened = new(atomic.Int64)
-	go func() {
-		for {
-			fromProxy, err := listener.Accept()
-			if err != nil {
-				return
-			}
-
-			opened.Add(1)
-			toNode, err := net.Dial("tcp", node)
-			if err != nil {
-				fromProxy.Close()
-				continue
-			}
-
-			go pass(toNode, fromProxy)
-			go pass(fromProxy, toNode)
-		}
-	}()
-	return listener.Addr().String(), opened
+	count := checkConnections.FindSubmatch(must(io.ReadAll(answer.Body))(s.t))
+	if count == nil {
+		s.t.Fatalf("the metrics have no count of connections: status %d", answer.StatusCode)
+	}
+	return must(strconv.Atoi(string(count[1])))(s.t)
 }
 
 // TestNginxWithInheritedBufferSizes puts common tuning lines into the http block.
