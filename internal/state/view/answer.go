@@ -19,7 +19,10 @@ func appendActive(dst []byte, c *token.Claims) []byte {
 }
 
 // sharedAnswer is the parts of appendActive that are the same for all tokens of a kind.
-type sharedAnswer struct{ opening, names, roles, closing string }
+type sharedAnswer struct {
+	text                  string
+	names, roles, closing int32 // where these parts begin
+}
 
 func shareAnswer(c *token.Claims) sharedAnswer {
 	var room [kindRoom]byte
@@ -29,20 +32,15 @@ func shareAnswer(c *token.Claims) sharedAnswer {
 	roles := len(b)
 	b = appendRoles(b, c)
 	closing := len(b)
-	all := string(appendClosing(b, c)) // one piece of memory
-	return sharedAnswer{all[:names], all[names:roles], all[roles:closing], all[closing:]}
-}
-
-func (a *sharedAnswer) size() int {
-	return len(a.opening) + len(a.names) + len(a.roles) + len(a.closing)
+	return sharedAnswer{string(appendClosing(b, c)), int32(names), int32(roles), int32(closing)}
 }
 
 // appendFor renders what appendActive would for the token with that serial.
 func (a *sharedAnswer) appendFor(dst []byte, s *token.Serial) []byte {
-	dst = appendTimes(append(dst, a.opening...), s.ExpiresAt, s.IssuedAt, s.NotBefore)
-	dst = appendID(append(dst, a.names...), "jti", s.ID)
-	dst = appendSession(append(dst, a.roles...), s.SessionID, s.AuthTime)
-	return append(dst, a.closing...)
+	dst = appendTimes(append(dst, a.text[:a.names]...), s.ExpiresAt, s.IssuedAt, s.NotBefore)
+	dst = appendID(append(dst, a.text[a.names:a.roles]...), "jti", s.ID)
+	dst = appendSession(append(dst, a.text[a.roles:a.closing]...), s.SessionID, s.AuthTime)
+	return append(dst, a.text[a.closing:]...)
 }
 
 // appendOpening includes email_verified for services that identify users by email, since anybody can register with another's address.

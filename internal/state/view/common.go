@@ -3,6 +3,7 @@ package view
 import (
 	"hash/maphash"
 	"reflect"
+	"strings"
 	"sync/atomic"
 
 	"github.com/keystone-auth/keystone/internal/crypto/token"
@@ -21,8 +22,23 @@ type personalClaims struct {
 	emailVerified            bool
 }
 
-func personalClaimsOf(c *token.Claims) personalClaims {
-	return personalClaims{c.Subject, c.Username, c.Email, c.Organization, c.Mapped, c.EmailVerified}
+// personalClaimsOf returns strings that point into the answer, which has the same texts unless it has escaped them.
+func personalClaimsOf(c *token.Claims, answer string) personalClaims {
+	reuse := func(claim string) string {
+		if at := strings.Index(answer, claim); at >= 0 {
+			return answer[at : at+len(claim)]
+		}
+		return claim
+	}
+
+	return personalClaims{
+		subject:       reuse(c.Subject),
+		username:      reuse(c.Username),
+		email:         reuse(c.Email),
+		organization:  iam.OrganizationClaims{ID: reuse(c.Organization.ID), Name: reuse(c.Organization.Name)},
+		mapped:        token.Members(reuse(string(c.Mapped))),
+		emailVerified: c.EmailVerified,
+	}
 }
 
 func (p personalClaims) fill(c *token.Claims) {

@@ -134,6 +134,7 @@ func (m *memory) keepRecent(s *sighting, raw []byte, now iam.Time) {
 	var room [2 * kindRoom]byte
 	t.text = string(s.appendAnswer(append(room[:0], raw...)))
 	t.raw = uint16(len(raw))
+	personalClaimsOf(&d.claims, t.text[t.raw:]).fill(&d.claims) // or the token would keep the kind's answer in memory
 	t.details = &d
 	m.recent.add(&t, m, now)
 }
@@ -198,7 +199,8 @@ func (m *memory) keepKind(t *remembered, raw []byte, now iam.Time) bool {
 	}
 
 	shared, digest := *t, sha256.Sum256(text)
-	shared.kind = &kind{answer: shareAnswer(c), person: personalClaimsOf(c), until: d.until, keyUntil: keyUntil}
+	answer := shareAnswer(c)
+	shared.kind = &kind{answer: answer, person: personalClaimsOf(c, answer.text), until: d.until, keyUntil: keyUntil}
 	shared.text, shared.raw = string(digest[:]), sha256.Size
 	shared.shared = true
 	shared.details = m.common.share(*c)

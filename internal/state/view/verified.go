@@ -94,8 +94,8 @@ func (t *remembered) size() int64 {
 	bytes += len(c.Provider) + len(c.Organization.ID) + len(c.Organization.Name)
 	bytes += listSize(c.Audience) + listSize(c.AMR) + listsSize(d.scope, c.Scope) + listsSize(d.roles, c.Roles)
 	if t.kind != nil {
-		const itself = 192
-		bytes += itself + allocated(t.kind.answer.size()) + t.kind.person.size()
+		const itself = 160
+		bytes += itself + allocated(len(t.kind.answer.text)) + t.kind.person.size()
 	}
 	return int64(bytes)
 }
