@@ -9,7 +9,7 @@ type KeySet = json.RawMessage
 // here.
 type SignIn struct {
 	// The URLs to which people return after signing in. The redirect_uri of a request must match one of these URLs exactly. For
-	// http://127.0.0.1 and http://[::1], the port may differ.
+	// http://127.0.0.1 and http://[::1], the port may differ. So may that of http://localhost, if you register it without a port.
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
 	// Whether the application is your own (first-party). Such an application does not need its users' consent, and can get every scope that
 	// the user has. The default is true if the client has no redirect URI, or has a redirect URI that ends with `/.keystone/callback`. For

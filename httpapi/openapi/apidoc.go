@@ -1620,7 +1620,7 @@ var apiDoc = map[string]string{
 	"SignIn.grant_types":                                "The grant types that the client can use. For a client with redirect_uris, the default is authorization_code, refresh_token and client_credentials. For other clients, the default is password, refresh_token and client_credentials.",
 	"SignIn.id_token_signed_response_alg":               "The algorithm that signs the client's ID tokens. The default is RS256.",
 	"SignIn.jwks":                                       "The client's public signing keys, as a JWK Set. Alternatively, send the URL of a JWK Set in the field `jwks_uri`. A client with such keys authenticates by `private_key_jwt` and has no secret.",
-	"SignIn.redirect_uris":                              "The URLs to which people return after signing in. The redirect_uri of a request must match one of these URLs exactly. For http://127.0.0.1 and http://[::1], the port may differ.",
+	"SignIn.redirect_uris":                              "The URLs to which people return after signing in. The redirect_uri of a request must match one of these URLs exactly. For http://127.0.0.1 and http://[::1], the port may differ. So may that of http://localhost, if you register it without a port.",
 	"SignIn.requestable_scopes":                         "Scopes that a third-party application can ask people for, in addition to openid, profile, email, phone, address, groups and offline_access.",
 	"SignIn.require_pkce":                               "Whether authorization requests need a code_challenge (RFC 7636). The default is true.",
 	"SignIn.require_pushed_authorization_requests":      "Whether authorization requests must be pushed (RFC 9126).",

@@ -346,8 +346,8 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"rate_limit_per_minute": "The maximum number of API calls and introspections per minute, not counting requests for tokens. 0 means that the client has no limit of its own.", "rate_limit_per_hour": "The " +
 		"maximum number of API calls and introspections per hour, not counting requests for tokens. 0 means that the client has no limit of its own.",
 	"redirect_uris": "URLs to which people return after signing in. The redirect_uri of a request must match one of these URLs exactly. " +
-		"For http://127.0.0.1 and http://[::1], the port may differ. Each URL must use https, http on the same machine, or a custom scheme " +
-		"that contains a dot.",
+		"For http://127.0.0.1 and http://[::1], the port may differ. So may that of http://localhost, if you register it without a port. " +
+		"Each URL must use https, http on the same machine, or a custom scheme that contains a dot.",
 	"first_party": "Whether the application belongs to your own organization. Such an application does not need its users' consent, " +
 		"and can get every scope that the user has.",
 	"requestable_scopes":                    "Scopes that a third-party application can ask people for, in addition to openid, profile, email, phone, address, groups and offline_access.",

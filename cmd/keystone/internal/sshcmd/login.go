@@ -43,7 +43,8 @@ registered in Keystone, such as "servers". Your account page lists the hosts tha
 The command asks you to approve the login in any browser. It creates a new key in memory, and loads the key and the
 certificate into your SSH agent.
 
-If you have no SSH agent, or if you use Windows, add --output FILE, and then log in with ssh -i FILE.`,
+If you have no SSH agent, or if you use Windows, add --output FILE, and then log in with ssh -i FILE. The key in that
+file has no passphrase.`,
 		Example: "  keystone ssh login servers --url https://auth.example.org\n  keystone ssh login servers --url https://auth.example.org --output ~/.ssh/keystone",
 	}))
 	output := cmd.Flags().String("output", "", "write the private key to this file, and the certificate to FILE-cert.pub, instead of using the agent")
