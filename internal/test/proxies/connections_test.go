@@ -40,6 +40,9 @@ func TestProxiesKeepTheirConnections(t *testing.T) {
 		nodeURL := "https://" + s.Leader().Running().HTTP()
 		file := s.generate(api.ProxyOptions{Clients: []string{"app"}, Nodes: []string{nodeURL}, NodeCA: s.ca.File})
 
+		// nginx's limit includes the handshake. With the race detector, a busy machine needs longer for 32 of them at once.
+		file = strings.ReplaceAll(file, "proxy_connect_timeout 1s", "proxy_connect_timeout 30s")
+
 		expectKept := func(t *testing.T, file string, visitors, checks int) {
 			stage := *s
 			stage.t = t // the proxy ends with the subtest
