@@ -40,9 +40,9 @@ RECORD     = go tool -modfile=tools.mod gotestsum --format standard-quiet --hide
 STAGE_TEST = $(if $(TEST_LOGS),$(RECORD),go test) -vet=off
 RACE_TEST  = CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS)
 # The packages that wait most go first, beside the others. The other slow ones follow, so that none is left to run alone at the end.
-SUITE     := ./cmd/keystone ./internal/test/procedures ./internal/test/testcluster/... ./internal/test/crash ./cluster ./importer/... \
-	./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi ./internal/test/compat ./internal/test/hosts \
-	./internal/test/accessmodel ./internal/lease ./fsm ./...
+SUITE     := ./cmd/keystone ./internal/test/compat ./internal/test/procedures ./internal/test/testcluster/... ./internal/test/crash ./fsm \
+	./cluster ./importer/... ./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi \
+	./internal/test/hosts ./internal/test/accessmodel ./internal/lease ./...
 # The tests of these packages compute a lot, one step after the other: models, parsers and checks of the source. The race detector
 # would make them five times slower, so only `make torture` uses it for them. The cluster tests run the same server code with it.
 SEQUENTIAL := ./fsm ./internal/test/accessmodel ./internal/test/archtest ./internal/test/simulation ./internal/manage/importfile ./internal/ops/docsite ./internal/wire/saml ./deploy
@@ -67,8 +67,13 @@ QUICK        = $(filter-out $(addprefix %/,$(NOT_QUICK)),$(shell go list -e ./fs
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
 # These suites kill, damage or measure whole systems of real processes for minutes, so only `make check-release` runs them.
 SYSTEM      := $(addprefix ./internal/test/,procedures sites history hosts simulation) ./importer/follow ./bench/...
-SLOW         = $(filter-out $(shell go list $(SYSTEM) $(filter ./internal/test/%,$(ON_DISK))),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(NOT_QUICK:%=./%)))
-# For each change, the race detector watches the quick tests of the concurrent packages that requests pass through.
+# It also runs these suites and tests, which try whole clusters with proxies, browsers, databases, the old service or the last release.
+INTEGRATION := $(addprefix ./internal/test/,testcluster/operation proxies testcluster/browsers backups tokens ldap)
+INTEGRATION_TESTS := '^Test(MoveFromTheOldService|FastAPIOwnerMovesAndGoesBack)$$|^TestStory$$/^upgraded$$'
+NOT_IN_CI    = $(shell go list $(SYSTEM) $(INTEGRATION) $(filter ./internal/test/%,$(ON_DISK)))
+WITH_SLOW    = $(shell go list $$($(SUITES) slow ./... || echo ./failed) ./internal/lease $(NOT_QUICK:%=./%))
+SLOW         = $(filter-out $(NOT_IN_CI),$(filter $(WITH_SLOW),$(shell go list $(SUITE))))
+# In `make test-race`, the race detector watches the quick tests of the concurrent packages that requests pass through.
 REQUEST_PATH := $(patsubst %,./%/...,client cluster store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
 RACE_QUICK   = $(filter-out $(shell go list ./httpapi $(SEQUENTIAL)),$(filter $(shell go list $(REQUEST_PATH)),$(shell go list $$($(SUITES) concurrent))))
 
@@ -85,7 +90,7 @@ build: need-go ## Build the static binary bin/keystone
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
 test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
-test test-all test-slow test-system test-disk test-long lint: export GOGC ?= 300
+test test-all test-slow test-integration test-system test-disk test-long lint: export GOGC ?= 300
 test: need-go ## Run the quick tests, which need only Go; one package with ONLY=./store
 	@echo "Compiling the tests. The first results can take a few minutes."
 	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(or $(ONLY),$(QUICK)) $(ARGS)
@@ -135,13 +140,10 @@ manifests: ## Write deploy/kubernetes from the chart
 	helm template keystone deploy/helm/keystone > deploy/kubernetes/keystone.yaml
 
 ##@ Stages of make check
-.PHONY: test-slow test-race check-types check-deploy check-login check-pages check-console check-sdks
+.PHONY: test-slow check-types check-deploy check-login check-first-week check-sdks
 
-test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of test-system and test-disk
-	@passed=$$($(SUITES) passed "$(TEST_LOGS)") && $(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m -skip "$$passed" $(SLOW)
-
-test-race: need-cc ## Run the quick tests of the request path and the cluster with the race detector
-	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
+test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of check-release
+	@passed=$$($(SUITES) passed "$(TEST_LOGS)") && $(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m -skip "$$passed|"$(INTEGRATION_TESTS) $(SLOW)
 
 check-types: api-types ## Check the console against the types of today's API, and lint it; needs Node.js
 	cd web/console && npx tsc --noEmit && npx oxlint --deny-warnings src
@@ -153,33 +155,14 @@ check-deploy: need-go ## Hold manifests and compose file against the types of Ku
 check-login: build ## Sign in to three apps of the guides for developers with Chromium, unless this machine is offline
 	internal/test/interop/check.sh bin/keystone
 
-check-pages: need-go need-browser ## Look at the hosted pages with Chromium: accessibility, policy and width; needs Node.js
-	@rm -rf bin/pages && mkdir -p bin/pages
-	$(GO_TEST) -count=1 -run TestIDs ./web/pages -args -out $(CURDIR)/bin/pages
-	node web/pages/check/check.js bin/pages $(ARGS)
+check-first-week: build need-browser ## Go through an administrator's first week in the console with Chromium; needs Node.js
+	node web/pages/check/firstweek.js bin/keystone
 
-check-console: build need-browser ## Use the console with Chromium as administrators do; needs Node.js
-	node web/pages/check/console.js bin/keystone $(ARGS)
-	$(if $(ARGS),,node web/pages/check/trial.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/firstweek.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/languages.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/account.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/history.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/delegation.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/organization.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/mishaps.js bin/keystone)
-	$(if $(ARGS),,@$(NEED) ldapsearch openssl slapd)
-	$(if $(ARGS),,node web/pages/check/helpdesk.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)
-	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
-
-check-sdks: build need-node ## Lint, build and test the SDKs for services, and run the guides for checking tokens
+check-sdks: build need-node ## Lint, build and test the SDKs for services
 	@$(NEED) git jar jq mvn openssl python3 venv
 	sdk/js/check.sh bin/keystone
 	sdk/python/check.sh bin/keystone
 	sdk/java/check.sh bin/keystone
-	sdk/services/check.sh bin/keystone
-	NO_KEY_ROTATION=1 internal/test/interop/run.sh bin/keystone check-tokens
 
 ##@ More tests
 .PHONY: test-all interop simulate procedures fuzz torture openapi-lint check-machine
@@ -222,7 +205,8 @@ check-machine: bundle ## Install, upgrade and reboot the package in a Debian gue
 	  -bundle '$(CURDIR)/bin/dist/keystone-$(VERSION)-bundle.tar.gz' -baseline $(BASELINE)
 
 ##@ Before a release
-.PHONY: check-release test-without-root test-system test-disk check-artifacts check-mobile test-long check-darwin check-routines test-race-all check-containers vulnerabilities
+.PHONY: check-release test-without-root test-race test-integration check-pages check-console check-services test-system test-disk
+.PHONY: check-artifacts check-mobile test-long check-darwin check-routines test-race-all check-containers vulnerabilities
 
 check-release: export REQUIRE_TOOLS := 1
 check-release: ## Run the targets from test-without-root to test-race-all; needs root on Debian
@@ -233,6 +217,36 @@ WITHOUT_ROOT = $(if $(filter 0,$(shell id -u)),unshare --map-user=1000 --map-gro
 test-without-root: ## Run the quick tests, and the script about unreadable files, as an ordinary user
 	@$(WITHOUT_ROOT) $(MAKE) --no-print-directory test ARGS=-count=1
 	@$(WITHOUT_ROOT) $(STAGE_TEST) -count=1 -run TestScript/unreadable ./cmd/keystone
+
+test-race: need-cc ## Run the quick tests of the request path and the cluster with the race detector
+	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
+
+test-integration: need-tools ## Try clusters with proxies, browsers, backup databases, the old service and the last release
+	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m $(INTEGRATION)
+	@$(IN_MEMORY) $(STAGE_TEST) -timeout 60m -run $(INTEGRATION_TESTS) ./cmd/keystone
+
+check-pages: need-go need-browser ## Look at the hosted pages with Chromium: accessibility, policy and width; needs Node.js
+	@rm -rf bin/pages && mkdir -p bin/pages
+	$(GO_TEST) -count=1 -run TestIDs ./web/pages -args -out $(CURDIR)/bin/pages
+	node web/pages/check/check.js bin/pages $(ARGS)
+
+check-console: build need-browser ## Use the console with Chromium as administrators do; needs Node.js
+	node web/pages/check/console.js bin/keystone $(ARGS)
+	$(if $(ARGS),,node web/pages/check/trial.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/languages.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/account.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/history.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/delegation.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/organization.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/mishaps.js bin/keystone)
+	$(if $(ARGS),,@$(NEED) ldapsearch openssl slapd)
+	$(if $(ARGS),,node web/pages/check/helpdesk.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
+
+check-services: check-sdks ## Run the same scenarios with a service for each SDK, and the guides for checking tokens
+	sdk/services/check.sh bin/keystone
+	NO_KEY_ROTATION=1 internal/test/interop/run.sh bin/keystone check-tokens
 
 test-system: need-tools ## Run the manual's procedures, sites, database syncs, Linux hosts, simulations, and the benchmarks' tests
 	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m $(SYSTEM)

@@ -36,13 +36,13 @@ check_change() {
   stages test
   side_by_side 'need-tools check-types' lint
   stages test-slow
-  side_by_side check-deploy test-race
   # These stages wait half of the time, for a browser or a download.
-  side_by_side 'check-pages check-console' 'check-login check-sdks'
+  side_by_side 'check-login check-first-week' 'check-sdks check-deploy'
 }
 
 check_release() {
-  stages need-tools test-without-root
+  stages need-tools test-without-root test-race test-integration
+  side_by_side 'check-pages check-console' check-services
   side_by_side test-disk test-system
   # test-long adds network interfaces, so no stage with a browser may run beside it: see need.SteadyNetwork.
   stages check-mobile test-long check-darwin check-routines test-race-all

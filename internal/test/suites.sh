@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # suites.sh: derives the packages and tests of the Makefile's stages from the source. Run it in the root of the repository.
 #
-#   suites.sh slow PACKAGE...   prints the packages that can have tests which `make test` skips, in the given order
+#   suites.sh slow PACKAGE...   prints the packages that can have tests which `make test` skips
 #   suites.sh passed [FOLDER]   prints the value of -skip for the tests that `make test` ran whole, by its logs in that folder
 #   suites.sh concurrent        prints the folders whose code has goroutines, locks or atomics
 set -euo pipefail
