@@ -67,9 +67,10 @@ QUICK        = $(filter-out $(addprefix %/,$(NOT_QUICK)),$(shell go list -e ./fs
 ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
 # These suites kill, damage or measure whole systems of real processes for minutes, so only `make check-release` runs them.
 SYSTEM      := $(addprefix ./internal/test/,procedures sites history hosts simulation) ./importer/follow ./bench/...
-# It also runs these suites and tests, which try whole clusters with proxies, browsers, databases, the old service or the last release.
-INTEGRATION := $(addprefix ./internal/test/,testcluster/operation proxies testcluster/browsers backups tokens ldap)
-INTEGRATION_TESTS := '^Test(MoveFromTheOldService|FastAPIOwnerMovesAndGoesBack)$$|^TestStory$$/^upgraded$$'
+# It also runs these suites and tests, which take minutes with clusters, proxies, browsers or databases, or repeat all recorded imports.
+INTEGRATION := $(addprefix ./internal/test/,testcluster/operation proxies testcluster/browsers backups testcluster/services tokens ldap) \
+	./importer ./importer/draft
+INTEGRATION_TESTS := '^Test(Story|MoveFromTheOldService|FastAPIOwnerMovesAndGoesBack|RecordedImportsChangeNobodyAgain)$$'
 NOT_IN_CI    = $(shell go list $(SYSTEM) $(INTEGRATION) $(filter ./internal/test/%,$(ON_DISK)))
 WITH_SLOW    = $(shell go list $$($(SUITES) slow ./... || echo ./failed) ./internal/lease $(NOT_QUICK:%=./%))
 SLOW         = $(filter-out $(NOT_IN_CI),$(filter $(WITH_SLOW),$(shell go list $(SUITE))))
@@ -221,9 +222,9 @@ test-without-root: ## Run the quick tests, and the script about unreadable files
 test-race: need-cc ## Run the quick tests of the request path and the cluster with the race detector
 	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
 
-test-integration: need-tools ## Try clusters with proxies, browsers, backup databases, the old service and the last release
+test-integration: need-tools ## Try clusters with proxies, browsers, databases and the old service, and run the story of routine work
 	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m $(INTEGRATION)
-	@$(IN_MEMORY) $(STAGE_TEST) -timeout 60m -run $(INTEGRATION_TESTS) ./cmd/keystone
+	@$(IN_MEMORY) $(STAGE_TEST) -timeout 60m -run $(INTEGRATION_TESTS) ./cmd/keystone ./fsm
 
 check-pages: need-go need-browser ## Look at the hosted pages with Chromium: accessibility, policy and width; needs Node.js
 	@rm -rf bin/pages && mkdir -p bin/pages
