@@ -19,7 +19,7 @@ x-logging: &logging
   options: {max-size: 10m, max-file: "5"}
 
 x-container: &container
-  image: keystone:0.12.0
+  image: keystone:0.13.0
   pull_policy: never # if no image was loaded from a file, Compose builds it for the service "secret"
   logging: *logging
   read_only: true

@@ -10,7 +10,7 @@ import (
 )
 
 // version is this build's command version. Raise it once per release that adds a command, a command field or a rule of apply.
-const version = 12
+const version = 13
 
 // OldestVersion is the command version of the release before this one, whose rules this build knows too. No cluster
 // serves below it. Every new entry asks for at least this version, so none is spared an iam.Migration.

@@ -8,7 +8,7 @@ import (
 )
 
 // version is the number of this release. The linker sets another one for make build VERSION=….
-var version = "0.12.0"
+var version = "0.13.0"
 
 func versionCommand() *cobra.Command {
 	return &cobra.Command{

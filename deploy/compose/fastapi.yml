@@ -16,7 +16,7 @@ x-node: &node
 services:
   # Converts .env at each start. As an env_file, it would lack the old service's defaults, and Compose would change a key with a $ in it.
   settings:
-    image: keystone:0.12.0
+    image: keystone:0.13.0
     pull_policy: never
     depends_on: {secret: {condition: service_completed_successfully}}
     command: [init, --from-env, /old.env, --settings-only, --config, /settings/keystone.yaml]
@@ -47,7 +47,7 @@ services:
   # Follows the old database until the switch.
   # It keeps the image's health check, which asks node-1: with a disabled one, "up --wait" fails in Compose 2.27.
   sync:
-    image: keystone:0.12.0
+    image: keystone:0.13.0
     pull_policy: never
     profiles: [sync]
     depends_on: {node-1: {condition: service_healthy}}

@@ -125,7 +125,7 @@ spec:
                     app.kubernetes.io/instance: keystone
       containers:
         - name: keystone
-          image: "keystone:0.12.0"
+          image: "keystone:0.13.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

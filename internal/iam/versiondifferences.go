@@ -10,7 +10,7 @@ type CommandVersion uint64
 type VersionRule uint64
 
 // PreviousRelease is the only release to which a cluster can go back.
-const PreviousRelease = "0.11.0"
+const PreviousRelease = "0.12.0"
 
 // Has reports whether a rule is in force. Until then, nodes of the previous release must get the same outcomes.
 func (v CommandVersion) Has(rule VersionRule) bool { return uint64(v) >= uint64(rule) }

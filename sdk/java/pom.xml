@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.github.keystone-auth</groupId>
   <artifactId>keystone-java</artifactId>
-  <version>0.12.0</version>
+  <version>0.13.0</version>
   <name>Keystone for Java</name>
   <description>Checks access tokens of Keystone by introspection, with a cache that honors revocations at once.</description>
   <licenses>
