@@ -27,6 +27,9 @@ func (n *Node) FirstLogIndex(t *testing.T) uint64 {
 // Raft lets tests bypass the checks that the node makes before it calls the library.
 func (n *Node) Raft() *raft.Raft { return n.members.raft.Load() }
 
+// ExpireHeartbeatTimer is what hastens the first election.
+var ExpireHeartbeatTimer = expireHeartbeatTimer
+
 // MayHoldLease tells whether this node would grant a lease to the member.
 func (n *Node) MayHoldLease(nodeID string) bool { return n.leases.admitted(nodeID) }
 

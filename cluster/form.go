@@ -140,6 +140,8 @@ type bootstrapper struct {
 	// open starts raft with the founders as the first configuration. Without founders, the leader sends one.
 	open func(founders []server) error
 	said repetition
+
+	founded bool // this node has created the cluster in this run
 }
 
 // found is a node that has answered a greeting.
@@ -332,6 +334,7 @@ func (f *bootstrapper) found(answers []found) error {
 	slices.SortFunc(founders, func(a, b server) int { return bytes.Compare([]byte(a.ID), []byte(b.ID)) })
 	id := iam.NewID().String()
 	f.logger.Info("starting a new cluster", "cluster", id, "nodes", len(founders))
+	f.founded = true
 	return f.begin(id, founders)
 }
 

@@ -33,6 +33,7 @@ func (n *Node) live() {
 		return
 	}
 
+	n.running.Go(func() { n.hastenFirstElection(n.ctx) })
 	n.watch(n.ctx)
 }
 
