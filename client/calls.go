@@ -61,7 +61,8 @@ func (c *Client) introspectBatch(ctx context.Context, tokens []string) ([]api.In
 	return results, out.Cache, err
 }
 
-// Revoke revokes a token. It also succeeds if the string is not a token.
+// Revoke revokes a token. A caller who may introspect the token but not revoke it gets the code unauthorized_client.
+// It also succeeds if the string is not a token, or is a token that the caller may not introspect.
 func (c *Client) Revoke(ctx context.Context, token string) error {
 	return c.call(ctx, http.MethodPost, base+"/auth/revoke", api.RevokeRequest{Token: token}, nil)
 }

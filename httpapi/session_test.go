@@ -49,7 +49,7 @@ func TestRevoke(t *testing.T) {
 		{"by nobody", revoke(s.user.AccessToken), 401, []string{`"unauthorized"`}, nil},
 		{"another's", revoke(s.other.AccessToken).as(s.user.AccessToken), 200, done, nil},
 		{"another's refresh token", revoke(s.other.RefreshToken).as(s.user.AccessToken), 200, done, nil},
-		{"by a client that did not issue it", revoke(s.other.AccessToken).with("demo", s.client.ClientSecret), 200, done, nil},
+		{"by a client that did not issue it", revoke(s.other.AccessToken).with("demo", s.client.ClientSecret), 400, []string{`"unauthorized_client"`}, nil},
 		{"garbage", revoke("garbage").as(s.user.AccessToken), 200, done, nil},
 		{"nothing", post("/auth/revoke", `{}`).as(s.user.AccessToken), 400, []string{`"invalid_request"`}, nil},
 	})

@@ -400,7 +400,7 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 var refusalSamples = map[iam.Code]string{
 	iam.ValidationError: "The request has fields that are not valid.", iam.InvalidRequest: "The body is not valid JSON in UTF-8.",
 	iam.UnsupportedGrantType: "This endpoint accepts only grant_type=password. For other grant types, use /oauth2/token.", iam.UnsupportedResponseType: "The response_type must be code.",
-	iam.UnauthorizedClient: "The client may not use this grant type: add it to its grant_types.", iam.InvalidScope: "None of the requested scopes can be granted.",
+	iam.UnauthorizedClient: "The client may not use this grant type, or may not revoke this token.", iam.InvalidScope: "None of the requested scopes can be granted.",
 	iam.InvalidTarget: "The requested audience is not one of the client's audiences.", iam.InvalidGrant: "The credentials are not valid.",
 	iam.InvalidClient: "The client's credentials are not valid.", iam.Unauthorized: "An access token is needed: log in and send it as a bearer token in the Authorization header.",
 	iam.InvalidToken: "The access token is invalid, expired or revoked.", iam.InsufficientScope: "The token does not have the scope that this call needs.",

@@ -130,6 +130,13 @@ func (a *API) serviceTokenRoute() engine.Route {
 	}
 }
 
+const (
+	revokedOrHidden = "The token is revoked, was not valid, or is one that the caller may not introspect."
+	whoMayRevoke    = "Revokes the token in the field `token`. Revoking a refresh token also ends its session.\n\n" +
+		"A token can be revoked by its user, by its client, and with a bearer token that has `admin:tokens`. " +
+		"An API can revoke its callers' access tokens. Others who may introspect the token get `unauthorized_client`.\n\n"
+)
+
 func (a *API) revokeRoute() engine.Route {
 	return engine.Route{
 		Method:      "POST",
@@ -146,13 +153,11 @@ func (a *API) revokeRoute() engine.Route {
 		Doc: engine.Doc{
 			Tag:     "Authentication",
 			Summary: "Revoke a token",
-			Success: "The token is revoked, or was not valid.",
-			Text: "Revokes the token in the field `token`. Revoking a refresh token also ends its session. The " +
-				"response is the same whether or not the token is valid.\n\n" +
-				clientCredentials +
-				" Tokens of other users or clients are revoked only if the caller has `admin:tokens`.",
+			Success: revokedOrHidden,
+			Text:    whoMayRevoke + clientCredentials,
 			Bodies:  aboutToken,
 			Answers: []engine.Sample{revokedAnswer},
+			Fails:   []iam.Code{iam.UnauthorizedClient},
 		},
 	}
 }
@@ -300,10 +305,11 @@ func (a *API) oauthRevokeRoute() engine.Route {
 			Tag:     "OAuth 2.0",
 			Summary: "Revoke a token (RFC 7009)",
 			ID:      "oauthRevoke",
-			Success: "The token is revoked, or was not valid.",
-			Text:    clientCredentials + " To revoke an API key, you need no credentials.",
+			Success: revokedOrHidden,
+			Text:    whoMayRevoke + clientCredentials + " To revoke an API key, you need no credentials.",
 			Bodies:  aboutToken,
 			Answers: []engine.Sample{revokedAnswer},
+			Fails:   []iam.Code{iam.UnauthorizedClient},
 		},
 	}
 }

@@ -251,11 +251,11 @@ func TestOldRefreshTokenRevoked(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, c := range []oauth.Caller{h.caller(t, stranger.AccessToken), {Client: &h.client}} {
-		if _, err := h.oauth.Revoke(t.Context(), c, raw, fsm.Origin{}); err != nil {
-			t.Fatal(err)
-		}
+	if _, err := h.oauth.Revoke(t.Context(), h.caller(t, stranger.AccessToken), raw, fsm.Origin{}); err != nil {
+		t.Fatal(err)
 	}
+	_, err = h.oauth.Revoke(t.Context(), oauth.Caller{Client: &h.client}, raw, fsm.Origin{})
+	wantCode(t, err, iam.UnauthorizedClient)
 
 	own := h.caller(t, h.login(t).AccessToken)
 	for range 2 {

@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state/view"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -132,9 +134,8 @@ func (s *Service) readerOfAllTokens(c Caller) *iam.Client {
 	return &trusted.client
 }
 
-// Revoke takes a token back (RFC 7009 §2). What is no token, and what belongs to others, is passed
-// over without a word: the answer must not tell whether a token is good. It returns the log index at
-// which the token is dead.
+// Revoke takes a token back (RFC 7009 §2), and returns the log index at which it is dead. After a success, the token is
+// inactive or hidden from the caller; see revokerights.go.
 func (s *Service) Revoke(ctx context.Context, c Caller, raw string, origin fsm.Origin) (uint64, error) {
 	return s.RevokeIfAdmitted(ctx, c, raw, origin, func(bool) error { return nil })
 }
@@ -142,6 +143,9 @@ func (s *Service) Revoke(ctx context.Context, c Caller, raw string, origin fsm.O
 // RevokeIfAdmitted is Revoke under a rate limit. admit is told whether the caller has anything to revoke, and may refuse the request.
 func (s *Service) RevokeIfAdmitted(ctx context.Context, c Caller, raw string, origin fsm.Origin, admit func(revokes bool) error) (uint64, error) {
 	cmd, err := s.revocation(ctx, c, raw, origin)
+	if iam.CodeOf(err) == iam.UnauthorizedClient {
+		return 0, cmp.Or(admit(false), err)
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -162,21 +166,19 @@ func (s *Service) RevokeIfAdmitted(ctx context.Context, c Caller, raw string, or
 	return res.Index, err
 }
 
-// hasEffect is false for the revocations that a caller could repeat without end: of a revoked token, and of somebody else's session.
+// hasEffect is false for the revocation of a revoked token, which a caller could repeat without end.
 func (s *Service) hasEffect(revocation fsm.Command) bool {
-	effective := revocation != nil
+	cmd, isAccessToken := revocation.(*fsm.RevokeToken)
+	if !isAccessToken {
+		return revocation != nil
+	}
+
+	var revoked bool
 	_ = s.State.Read(func(r *store.Reader) error { // a doubt holds back no revocation
-		switch cmd := revocation.(type) {
-		case *fsm.RevokeToken:
-			_, revoked := r.Revocation(iam.RevokedToken, cmd.Jti)
-			effective = !revoked
-		case *fsm.EndSessions:
-			session, _ := r.Session(cmd.Session)
-			effective = (cmd.User.IsZero() || cmd.User == session.UserID) && (cmd.Client == "" || cmd.Client == session.ClientID)
-		}
+		_, revoked = r.Revocation(iam.RevokedToken, cmd.Jti)
 		return nil
 	})
-	return effective
+	return !revoked
 }
 
 // revocation returns the command that takes the token back, or nil when there is nothing to do.
@@ -185,48 +187,75 @@ func (s *Service) revocation(ctx context.Context, c Caller, raw string, origin f
 		return s.keyRevocation(ctx, raw)
 	}
 	if refresh, err := token.ParseRefreshToken(raw); err == nil {
-		if _, known, err := s.chain(ctx, refresh); err != nil || !known {
-			return nil, err
-		}
-		return c.refreshRevocation(refresh), nil
+		return s.refreshRevocation(ctx, c, refresh)
 	}
 	if cmd, err := s.legacyRevocation(ctx, c, raw, origin); cmd != nil || err != nil {
 		return cmd, err
 	}
+	return s.accessRevocation(ctx, c, raw)
+}
+
+func (s *Service) accessRevocation(ctx context.Context, c Caller, raw string) (fsm.Command, error) {
+	cmd, isGenuine := s.ownAccessRevocation(c, raw)
+	if cmd != nil || (!isGenuine && !s.View.Unheard([]byte(raw))) {
+		return cmd, nil
+	}
+
+	// The token's key, or the caller's right to it, may have been made on another node a moment ago.
+	if err := s.State.CatchUp(ctx); err != nil {
+		return nil, err
+	}
+	if cmd, _ := s.ownAccessRevocation(c, raw); cmd != nil {
+		return cmd, nil
+	}
+
+	reader, mayRead := s.revokerAsReader(c)
+	if mayRead && !view.IsInactive(s.View.IntrospectFor(reader, nil, []byte(raw), s.Now())) {
+		return nil, errMayNotRevoke()
+	}
+	return nil, s.View.Damage()
+}
+
+// ownAccessRevocation returns nil unless raw is an access token that the caller may revoke.
+func (s *Service) ownAccessRevocation(c Caller, raw string) (_ fsm.Command, isGenuine bool) {
 	expect := s.View.Expect(s.Now())
 	expect.Early = true
 	claims, err := s.View.Keys().Verify(raw, expect)
-	if err != nil || !c.owns(claims) {
-		return nil, nil
+	if err != nil {
+		return nil, false
 	}
+
 	cmd := &fsm.RevokeToken{Jti: claims.ID}
 	if claims.Type == token.TypeAccess {
 		cmd.User, _ = iam.ParseID(claims.Subject)
 	}
-	return cmd, nil
+
+	s.View.RestoreAudiences(claims)
+	if !c.owns(cmd.User, claims.ClientID) && !s.isAPIOf(c, claims) {
+		return nil, true
+	}
+	return cmd, true
 }
 
-// refreshRevocation ends the session of a refresh token. Whose it is, and whether the token is of
-// that session's chain, is for the state machine to say.
-func (c Caller) refreshRevocation(refresh token.RefreshToken) fsm.Command {
+// refreshRevocation ends the session of a refresh token.
+func (s *Service) refreshRevocation(ctx context.Context, c Caller, refresh token.RefreshToken) (fsm.Command, error) {
+	session, known, err := s.chain(ctx, refresh)
+	if err != nil || !known {
+		return nil, err
+	}
+	if !c.owns(session.UserID, session.ClientID) {
+		return nil, s.refuseIfSessionIsSeen(c, session)
+	}
+
 	cmd := &fsm.EndSessions{Session: refresh.Session(), Family: refresh.Family()}
-	if c.Grants(iam.ScopeAdminTokens) {
-		return cmd
-	}
-	if user, ok := c.User(); ok {
+	switch user, isPerson := c.User(); {
+	case c.Grants(iam.ScopeAdminTokens):
+	case isPerson:
 		cmd.User = user
-		return cmd
+	default:
+		cmd.Client = session.ClientID
 	}
-	switch {
-	case c.Client != nil:
-		cmd.Client = c.Client.ClientID
-	case c.Claims != nil:
-		cmd.Client = c.Claims.ClientID
-	}
-	if cmd.Client == "" {
-		return nil
-	}
-	return cmd
+	return cmd, nil
 }
 
 // legacyRevocation takes back a refresh token of the old system, which belongs to nobody but its user: the old
@@ -236,38 +265,21 @@ func (s *Service) legacyRevocation(ctx context.Context, c Caller, raw string, or
 	if err != nil {
 		return nil, nil
 	}
-	if user, ok := c.User(); !c.Grants(iam.ScopeAdminTokens) && !(ok && user == presented.User) {
+
+	isOwn := c.owns(presented.User, "")
+	if !isOwn && !s.wouldSee(c, token.Claims{Type: token.TypeAccess, Subject: presented.User.String()}) {
 		return nil, nil
 	}
+
 	from, _ := netip.ParseAddr(origin.IP) // of the operator's socket there is none
 	row, proven, err := s.legacy(ctx, raw, from)
 	if err != nil || !proven {
 		return nil, err
 	}
+	if !isOwn {
+		return nil, errMayNotRevoke()
+	}
 	return &fsm.EndLegacy{User: row.UserID, ID: row.ID}, nil
-}
-
-// owns tells whether a token is the caller's own: theirs, or issued through the client that calls.
-func (c Caller) owns(t *token.Claims) bool {
-	if c.Grants(iam.ScopeAdminTokens) {
-		return true
-	}
-	if c.Client != nil {
-		return t.ClientID == c.Client.ClientID || isTokenOfAPI(t, c.Client)
-	}
-	if c.Claims == nil {
-		return false
-	}
-	if c.Claims.Type == token.TypeService {
-		return t.ClientID == c.Claims.ClientID
-	}
-	return t.Type == token.TypeAccess && t.Subject == c.Claims.Subject
-}
-
-// isTokenOfAPI lets an API revoke the tokens that it receives. Otherwise it would get a success for a token that its
-// next introspection still accepts.
-func isTokenOfAPI(t *token.Claims, api *iam.Client) bool {
-	return api.IsAPI() && slices.ContainsFunc(t.Audience, func(audience string) bool { return slices.Contains(api.Audiences, audience) })
 }
 
 // Logout ends the caller's session, or all of the caller's sessions, and returns how many ended and

@@ -224,13 +224,7 @@ func (m *memory) genuine(known *remembered, raw []byte, now iam.Time) *remembere
 	if err != nil {
 		return nil
 	}
-	if iam.IsKeystoneItself(claims.ClientID) {
-		iam.RestoreOutsiderAudiences(claims.Issuer, claims.Audience)
-	}
-	if client, found := m.clients.Load(claims.ClientID); found {
-		claims.ClientID = client.ClientID // one text for all tokens of a client
-		restoreRefusedAudiences(client, claims.Audience)
-	}
+	m.restoreAudiences(claims)
 	t := &remembered{
 		raw: uint16(len(raw)), key: keyOf(claims.ID),
 		details: &details{claims: *claims, scope: claims.Scope, roles: claims.Roles, expires: claims.ExpiresAt},
@@ -239,6 +233,19 @@ func (m *memory) genuine(known *remembered, raw []byte, now iam.Time) *remembere
 		t.slot = m.rights.slotOf(id)
 	}
 	return t
+}
+
+// RestoreAudiences gives the signed claims of a token the audiences that introspection reports.
+func (v *View) RestoreAudiences(c *token.Claims) { v.memory.Load().restoreAudiences(c) }
+
+func (m *memory) restoreAudiences(c *token.Claims) {
+	if iam.IsKeystoneItself(c.ClientID) {
+		iam.RestoreOutsiderAudiences(c.Issuer, c.Audience)
+	}
+	if client, found := m.clients.Load(c.ClientID); found {
+		c.ClientID = client.ClientID // one text for all tokens of a client
+		restoreRefusedAudiences(client, c.Audience)
+	}
 }
 
 // assess cuts the claims down to what the subject still holds, and renders the answer. ok is false if the token is worth

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -84,6 +85,18 @@ func (v *View) tells(reader *iam.Client, t *remembered, now iam.Time, mayWait bo
 		return true, true
 	}
 	return v.decideVisit(m, reader, visitOf(t.subject(), reader, c), t, now, mayWait)
+}
+
+// WouldTell tells whether introspection would report a valid token with these signed claims as active to reader.
+func (v *View) WouldTell(reader *iam.Client, c token.Claims, now iam.Time) bool {
+	m := v.memory.Load()
+	c.Audience = slices.Clone(c.Audience)
+	m.restoreAudiences(&c)
+
+	t := &remembered{details: &details{claims: c}, outsider: c.Outsider}
+	t.settle(m)
+	active, _ := v.tells(reader, t, now, true)
+	return active
 }
 
 // Admits tells whether the rules of an application admit the person of a valid token from another client.

@@ -347,7 +347,7 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 		out := cmd.OutOrStdout()
 		fmt.Fprintln(out, username+" logged in. "+form+".")
 
-		if err := c.Revoke(ctx, tokens.RefreshToken); err != nil {
+		if err := c.WithToken(tokens.AccessToken).Revoke(ctx, tokens.RefreshToken); err != nil {
 			return fmt.Errorf("the login works, but the command could not end the test session: %w", err)
 		}
 		return nil
