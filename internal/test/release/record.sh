@@ -17,7 +17,7 @@ command -v pg_dump >/dev/null || fail "pg_dump is not on the PATH: install the P
 trap 'git checkout -q "$list"; rm -f "$logs" "$fields"' EXIT
 echo "$version $(git rev-parse HEAD)" >>"$list"
 # The tests left out repeat the logs of others, or apply none of their own.
-go test ./fsm -skip 'TestRecordedLogs|TestReplicasAgree|TestNoCommandIsUnbounded|FullDisk|Fuzz' -record "$logs" -record-fields "$fields"
+go test ./fsm -skip 'TestRecordedLogs|TestOldLogs|TestReplicasAgree|TestNoCommandIsUnbounded|FullDisk|Fuzz' -record "$logs" -record-fields "$fields"
 go test ./fsm -run "TestRecordedLogs/$version" # fails if no test had a command accepted
 REQUIRE_TOOLS=1 go test ./internal/test/compat -run TestEveryReleaseIsRecorded -record
 trap - EXIT
