@@ -198,7 +198,7 @@ func errOlderMember(r report) error {
 	if r.Commands == fsm.OldestVersion {
 		step = `Run "keystone upgrade finish" on that node. Or stop all nodes, install this release on each, and start them`
 	}
-	return fmt.Errorf("the cluster's data is older than release 0.11.0, and node %q still runs an earlier release. %s. "+
+	return fmt.Errorf("the cluster's data is older than release 0.12.0, and node %q still runs an earlier release. %s. "+
 		"To go back instead, reinstall the old program here before you stop an old node",
 		nameOf(r.NodeID), step)
 }

@@ -249,7 +249,7 @@ func TestOldDataIsNotServed(t *testing.T) {
 }
 
 func TestNewClusterBeginsWithTheVersionThatItsFoundersAllow(t *testing.T) {
-	for hold, want := range map[uint64]uint64{0: fsm.Version(), 4: fsm.OldestVersion, 11: fsm.OldestVersion} {
+	for hold, want := range map[uint64]uint64{0: fsm.Version(), 4: fsm.OldestVersion, 12: fsm.OldestVersion} {
 		runVirtual(t, fmt.Sprint("hold ", hold), func(t *testing.T) {
 			nodes := threeWith(t, fast(), func(c *cluster.Config) {
 				if c.Name == "c" {

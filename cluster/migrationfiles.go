@@ -53,7 +53,7 @@ func (n *Node) keepFilesBeforeMigration() error {
 	}
 	if err != nil {
 		_ = os.RemoveAll(part.path)
-		return fmt.Errorf("the data in %s is older than release 0.11.0, and can't be copied before its upgrade (%w). "+
+		return fmt.Errorf("the data in %s is older than release 0.12.0, and can't be copied before its upgrade (%w). "+
 			"Nothing was changed. Make room for a copy of the state file and the Raft log, and start again", dir.path, err)
 	}
 

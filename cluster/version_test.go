@@ -101,7 +101,7 @@ func TestMixedVersions(t *testing.T) {
 		t.Errorf("a node that cannot apply the log gave up with %q", got)
 	}
 	nodes[2].stop()
-	if _, err := tryStartOf(t, nodes[2].conf, fsm.OldestVersion); err == nil || !strings.Contains(err.Error(), "needs version 12 of Keystone's internal command set, but this release supports only version 11") {
+	if _, err := tryStartOf(t, nodes[2].conf, fsm.OldestVersion); err == nil || !strings.Contains(err.Error(), "needs version 13 of Keystone's internal command set, but this release supports only version 12") {
 		t.Errorf("an older program went on with the state: %v", err)
 	}
 	nodes[2] = startOf(t, nodes[2].conf, next)

@@ -89,7 +89,7 @@ func auditRequest(tx *store.Tx, m Meta, kind string, a iam.AccessRequest, more .
 	}
 
 	details = append(details, more...)
-	if a.Reason != "" && m.Version.Has(iam.GrantsAreAccountable) {
+	if a.Reason != "" && !m.Version.Predates(iam.GrantsAreAccountable) {
 		details = append(details, reasonInAudit(a.Reason))
 	}
 	granted(tx, m, kind, a.User.String(), details)

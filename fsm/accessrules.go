@@ -261,7 +261,7 @@ func radiusChanges(tx *store.Tx, m Meta, was, is iam.RADIUSOptions) []string {
 			// Attributes have their position, because the first one wins.
 			prefix := strconv.Itoa(i+1) + ". " + group + ": "
 			all = append(all, prefix+a.String())
-			if a.Text != "" && m.Version.Has(iam.RADIUSTextsAreHidden) {
+			if a.Text != "" && !m.Version.Predates(iam.RADIUSTextsAreHidden) {
 				shown[prefix+a.String()] = prefix + a.Attribute + "=hidden"
 			}
 		}

@@ -19,7 +19,7 @@ func TestAgentsWriteNoRowOfTheCluster(t *testing.T) {
 
 		m.atVersion(11)
 		if r := m.ask(byDirectory, cmd); r.Refusal != nil {
-			t.Errorf("%T before the switch: %v", cmd, r.Refusal)
+			t.Errorf("%T in an old entry: %v", cmd, r.Refusal)
 		}
 	}
 }

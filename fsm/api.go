@@ -10,36 +10,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// versionOfAPI keeps an API out of the log until all nodes know APIs. So no rule in this file needs to test the version.
-func versionOfAPI(c *iam.Client) uint64 {
-	if c.IsAPI() {
-		return uint64(iam.APIsAreKnown)
-	}
-	return 0
-}
-
 func checkAPIAudiences(tx *store.Tx, old, next iam.Client) error {
 	return access.CheckAPIAudiences(access.Moment{State: &tx.Reader}, old, next)
-}
-
-func (c *ImportBatch) needsVersion() (version uint64) {
-	if c.HasAPIKeys() {
-		version = uint64(iam.KeysAreImported)
-	}
-
-	for i := range c.Clients {
-		version = max(version, versionOfAPI(&c.Clients[i].Client))
-	}
-	return version
-}
-
-func (c *StageFeed) needsVersion() (version uint64) {
-	for _, change := range c.Part.Changes {
-		if change.Client != nil {
-			version = max(version, versionOfAPI(&change.Client.Client))
-		}
-	}
-	return version
 }
 
 // refusesAPIAudience refuses an imported client that CreateClient would refuse for the audience of an API.

@@ -41,12 +41,14 @@ func (f *FSM) applyEntry(tx *store.Tx, entry *raft.Log) (any, error) {
 		return nil, err
 	}
 
-	tx.Meta.AdvanceTime(e.At, !iam.CommandVersion(tx.Meta.Needs).Predates(iam.GapsInTimeDontAge))
+	formerVersion := iam.CommandVersion(tx.Meta.Needs)
+	tx.Meta.AdvanceTime(e.At, !formerVersion.Predates(iam.GapsInTimeDontAge))
 	if e.MinVersion > 1 {
 		tx.Meta.Needs = max(tx.Meta.Needs, e.MinVersion)
 	}
 
 	m := Meta{Origin: e.Origin, Index: entry.Index, At: tx.Meta.Time, Version: iam.CommandVersion(max(1, tx.Meta.Needs))}
+	m.formerVersion = formerVersion
 	tx.BeginEntry(m.Version)
 	earlier := tx.Changed()
 	response, err := applyOnce(tx, m, cmd)

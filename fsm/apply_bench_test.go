@@ -92,9 +92,6 @@ func BenchmarkRefresh(b *testing.B) {
 // BenchmarkImport is what rows of an import cost one node's state machine: new ones, and the same ones again.
 func BenchmarkImport(b *testing.B) { benchmarkImport(b, version) }
 
-// BenchmarkImportBefore is BenchmarkImport by the rules of the previous release.
-func BenchmarkImportBefore(b *testing.B) { benchmarkImport(b, OldestVersion) }
-
 func benchmarkImport(b *testing.B, commandVersion uint64) {
 	m := newMachine(b, b.TempDir())
 	m.do(initialize())

@@ -81,7 +81,7 @@ func subjectOf(tx *store.Tx, m Meta, cmd Command) subject {
 
 // nameOfDeleted returns the reason for an entry about a deletion, which is then the only place that has the row's name.
 func nameOfDeleted(tx *store.Tx, m Meta, e Event) string {
-	if !strings.HasSuffix(e.Type, ".deleted") || e.Type == "user.deleted" || !m.Version.Has(iam.OneWayToChange) {
+	if !strings.HasSuffix(e.Type, ".deleted") || e.Type == "user.deleted" || m.Version.Predates(iam.OneWayToChange) {
 		return ""
 	}
 

@@ -17,7 +17,7 @@ const changeSeparator = "; "
 // changed. It looks at the changed rows, so no command can forget it. A new row gets no entry, except for the first
 // values of a user's mapped attributes.
 func auditValues(tx *store.Tx, m Meta, cmd Command, before *store.Reader, changes []store.Change) {
-	if !m.Version.Has(iam.ValuesAreAudited) {
+	if m.Version.Predates(iam.ValuesAreAudited) {
 		return
 	}
 

@@ -49,7 +49,7 @@ func touchClient(tx *store.Tx, c iam.Client) { tx.PutClient(c) }
 
 // endClientAccess ends the secrets, tokens and keys that a change takes away. Its caller removes the sessions.
 func endClientAccess(tx *store.Tx, m Meta, old iam.Client, n *iam.Client, c clientCause) (revoked, signsOut bool) {
-	if c.partial && !m.Version.Has(iam.OneWayToChange) {
+	if c.partial && m.Version.Predates(iam.OneWayToChange) {
 		return revokeAfterPartialChange(tx, m, old, n, c), false
 	}
 	if !c.lockDown { // a lock-down has voided them all
@@ -71,7 +71,7 @@ func endClientAccess(tx *store.Tx, m Meta, old iam.Client, n *iam.Client, c clie
 		n.SessionsFrom = m.Index
 	}
 
-	sparesKeys := signsOut && !c.lockDown && KeepsPeoplesKeys(m.Version, old, *n)
+	sparesKeys := signsOut && !c.lockDown && keepsKeysInEntry(m, old, *n)
 	if sparesKeys {
 		sparePeoplesKeys(tx, m, old)
 	}
@@ -96,9 +96,13 @@ func losesGrant(old, n iam.Client, grant string) bool {
 
 // KeepsPeoplesKeys tells whether people's keys for a client outlast a change that ends its sessions. A key was never
 // sent to a redirect URI, and no grant has issued it.
-func KeepsPeoplesKeys(v iam.CommandVersion, old, n iam.Client) bool {
+func KeepsPeoplesKeys(old, n iam.Client) bool {
 	needsConsent := n.ThirdParty && !old.ThirdParty
-	return v.Has(iam.KeysOutlastSignInChanges) && old.Active == n.Active && !needsConsent
+	return old.Active == n.Active && !needsConsent
+}
+
+func keepsKeysInEntry(m Meta, old, n iam.Client) bool {
+	return KeepsPeoplesKeys(old, n) && !m.Version.Predates(iam.KeysOutlastSignInChanges)
 }
 
 // sparePeoplesKeys lets people's keys for a client outlast the sessions that this command is about to end.

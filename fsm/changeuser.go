@@ -25,7 +25,7 @@ const (
 // cause says who changes a user. Every change has all consequences, except those that its cause spares.
 type cause struct {
 	spares consequences
-	// sparedBefore are also spared until iam.OneWayToChange; see changeuserbefore.go.
+	// sparedBefore are also spared in entries from before iam.OneWayToChange; see migrationchangeuser.go.
 	sparedBefore consequences
 
 	reason     string // for the audit entry about disabling or enabling
@@ -48,7 +48,7 @@ var (
 )
 
 func (c cause) has(m Meta, what consequences) bool {
-	return c.spares&what == 0 && (c.sparedBefore&what == 0 || m.Version.Has(iam.OneWayToChange))
+	return c.spares&what == 0 && (c.sparedBefore&what == 0 || !m.Version.Predates(iam.OneWayToChange))
 }
 
 // changeUser writes next in place of old, with all that follows from the difference, and returns the stored row. old

@@ -227,7 +227,7 @@ func TestEveryWriterMakesALossAlike(t *testing.T) {
 const unicodeMailbox, punycodeMailbox = "ada@bücher.example", "ada@xn--bcher-kva.example"
 
 func TestFeedFreesBothSpellingsOfAMailbox(t *testing.T) {
-	for _, at := range []uint64{OldestVersion, version} {
+	for _, at := range []uint64{uint64(iam.OneWayToChange) - 1, version} {
 		m := joinedSite(t)
 		m.atVersion(at)
 		local := person(40, "ada")
@@ -242,7 +242,7 @@ func TestFeedFreesBothSpellingsOfAMailbox(t *testing.T) {
 }
 
 func TestResumeRefusesBothSpellingsOfAMailbox(t *testing.T) {
-	for at, resumed := range map[uint64]int{OldestVersion: 1, version: 0} {
+	for at, resumed := range map[uint64]int{uint64(iam.OneWayToChange) - 1: 1, version: 0} {
 		m := peopled(t)
 		m.atVersion(at)
 		u := m.rowOfBob()

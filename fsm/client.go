@@ -29,8 +29,6 @@ func (c *CreateClient) Validate() error {
 	return c.Client.Check()
 }
 
-func (c *CreateClient) needsVersion() uint64 { return versionOfAPI(&c.Client) }
-
 func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	n := c.Client
 	_, exists := tx.Client(n.ID)

@@ -65,6 +65,8 @@ type Meta struct {
 	// nodes may not know it.
 	Version iam.CommandVersion
 
+	// formerVersion was in force before this entry.
+	formerVersion iam.CommandVersion
 	// later defers the removal of ended sessions; see importing.done.
 	later bool
 	// cause is why sessions end, where that is worth telling; see iam.EndedSession.

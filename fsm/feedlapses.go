@@ -233,7 +233,7 @@ func (f feeding) signOutFedClient(c iam.Client) {
 
 // endSparedKeys ends the keys that the change from old to c has just spared, because the center has ended them too.
 func (f feeding) endSparedKeys(old, c iam.Client) {
-	if c.SessionsFrom == f.m.Index && KeepsPeoplesKeys(f.m.Version, old, c) {
+	if c.SessionsFrom == f.m.Index && keepsKeysInEntry(f.m, old, c) {
 		marks := f.tx.RuleMarks(c.ID)
 		marks.APIKeys = f.m.Index
 		f.tx.PutRuleMarks(marks)

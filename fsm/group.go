@@ -241,7 +241,7 @@ type ChangeMembers struct {
 	// KeepTerms leaves an active membership unchanged if its terms cover Until; see iam.MembershipTerms.Covers.
 	KeepTerms bool `cbor:"215,keyasint,omitempty"`
 	// Reason is why the actor makes the change. Only the audit log keeps it.
-	Reason string `cbor:"1760,keyasint,omitempty" since:"12"`
+	Reason string `cbor:"1760,keyasint,omitempty"`
 }
 
 // MembersOutcome is the result of ChangeMembers.

@@ -193,7 +193,10 @@ func (m *machine) entry(origin Origin, cmd Command) *raft.Log {
 		m.Fatalf("%T %+v is not valid: %v", cmd, cmd, err)
 	}
 	if _, activates := cmd.(*Activate); m.isOld && !activates && Needs(cmd) == OldestVersion {
-		e, _, _ := decode(data, Version())
+		var e envelope
+		if err := store.Decode(data, &e); err != nil { // decode would unpack the agent
+			m.Fatal(err)
+		}
 		e.MinVersion = 1
 		data = store.Encode(e)
 	}

@@ -16,12 +16,6 @@ import (
 // An imported API key is an ordinary key, with a record under iam.ImportedKeyID. The record is never deleted, so a key
 // that has ended does not return. Nobody can edit a key in Keystone, so its fields simply follow the source.
 
-// HasAPIKeys tells whether the batch brings or revokes an API key.
-func (c *ImportBatch) HasAPIKeys() bool {
-	isKey := func(key ImportedKey) bool { return key.Kind == iam.ImportAPIKey }
-	return len(c.APIKeys) > 0 || slices.ContainsFunc(c.Deleted, isKey)
-}
-
 func idOfImportedKey(k iam.APIKey) iam.ID { return iam.ImportedKeyID(k.Digest) }
 
 func checkImportedAPIKey(k iam.APIKey) error {

@@ -32,7 +32,7 @@ type ImportBatch struct {
 	Sessions []iam.LegacySession `cbor:"11,keyasint,omitempty"`
 	Deleted  []ImportedKey       `cbor:"12,keyasint,omitempty"`
 	// Unchanged is the number of rows that SkipUnchanged has taken out.
-	Unchanged int `cbor:"1491,keyasint,omitempty" since:"12"`
+	Unchanged int `cbor:"1491,keyasint,omitempty"`
 	// KeepRates keeps the local rate limits of existing clients, and gives new clients none.
 	KeepRates bool `cbor:"13,keyasint,omitempty"`
 	// Groups are imported after the roles, in the given order.
@@ -41,13 +41,13 @@ type ImportBatch struct {
 	// numbers.
 	FormerPosix []iam.FormerPosix `cbor:"600,keyasint,omitempty"`
 	// APIKeys are imported after their owners. The key of a service names its owner only by ClientID.
-	APIKeys []iam.APIKey `cbor:"1490,keyasint,omitempty" since:"12"`
+	APIKeys []iam.APIKey `cbor:"1490,keyasint,omitempty"`
 	// Blocked are users and clients whose rows are too damaged to tell what access they have.
 	Blocked []BlockedAccount `cbor:"960,keyasint,omitempty"`
 	// Paused are scopes, roles and groups whose rows are gone; see pause.
-	Paused []ImportedKey `cbor:"1553,keyasint,omitempty" since:"12"`
+	Paused []ImportedKey `cbor:"1553,keyasint,omitempty"`
 	// Exported are rows that an export has written into the source; see takeExported.
-	Exported []ImportedKey `cbor:"1554,keyasint,omitempty" since:"12"`
+	Exported []ImportedKey `cbor:"1554,keyasint,omitempty"`
 	// StrictFactors changes iam.Import.StrictFactors.
 	StrictFactors *bool `cbor:"1270,keyasint,omitempty"`
 	// ExactRoles turns Settings.ImportDefaultRole off for this batch.
@@ -76,7 +76,7 @@ type ImportBatch struct {
 	// PartialFields are the profile fields that a partial source has. Its rows have the stored values of the others.
 	PartialFields []string `cbor:"2252,keyasint,omitempty"`
 	// Omitted are the API's names of other fields of users that a partial source lacks.
-	Omitted []string `cbor:"2253,keyasint,omitempty" since:"12"`
+	Omitted []string `cbor:"2253,keyasint,omitempty"`
 
 	// MostSuspended is the limit for ApplyBrake. 0 means iam.MostVanished.
 	MostSuspended int `cbor:"-"`
@@ -124,7 +124,7 @@ type ImportedUser struct {
 	// LeavesFactor says that the user has a second factor at the source, but that the row brings none.
 	LeavesFactor bool `cbor:"833,keyasint,omitempty"`
 	// TakenOver says that the user comes from the import of another file, and now belongs to this one.
-	TakenOver bool `cbor:"1491,keyasint,omitempty" since:"12"`
+	TakenOver bool `cbor:"1491,keyasint,omitempty"`
 	// Refused says that the proposer has refused the row, and counted it. The row only takes access away.
 	Refused bool `cbor:"970,keyasint,omitempty"`
 	// Suspended says that the source has suspended the user.
@@ -139,7 +139,7 @@ type ImportedUser struct {
 	Organization *NamedOrganization `cbor:"441,keyasint,omitzero"`
 	Administers  bool               `cbor:"442,keyasint,omitempty"`
 	// TellsExtension says that the row has a phone number, a locale or attributes, even if they are empty. Only
-	// command version 11 reads it.
+	// the merge from before iam.SixImportRules reads it.
 	TellsExtension bool `cbor:"2250,keyasint,omitempty"`
 }
 

@@ -238,7 +238,7 @@ func (b *importing) groupDetails() details[iam.Group] {
 		func(to, from *iam.Group) { to.ManagedBy = from.ManagedBy },
 		func(to, from *iam.Group) { to.AllowRequests = from.AllowRequests },
 	}
-	if !b.m.Version.Has(iam.GrantsAreAccountable) {
+	if b.m.Version.Predates(iam.GrantsAreAccountable) {
 		return all
 	}
 

@@ -11,7 +11,7 @@ import (
 // their own import, so that a new import can bring them back.
 func MayUpdate(r *store.Reader, source string, rec iam.Imported) bool {
 	isShared := rec.Kind == iam.ImportUser && iam.IsFileSource(source) && iam.IsFileSource(rec.Source)
-	return rec.Source == source || (isShared && r.CommandVersion().Has(iam.SixImportRules) && r.HasUser(rec.ID))
+	return rec.Source == source || (isShared && !r.CommandVersion().Predates(iam.SixImportRules) && r.HasUser(rec.ID))
 }
 
 // FileUserID returns the ID that a file's row gets if its username or its external ID alone is somebody else's.
@@ -31,7 +31,7 @@ func (b *importing) takeOverUser(id iam.ID) {
 // a former username, or from the name of another import.
 func keepDeletedUserAway(tx *store.Tx, m Meta, u iam.User) {
 	rec, _ := tx.Imported(iam.ImportUser, u.ID)
-	if !iam.IsFileSource(rec.Source) || !m.Version.Has(iam.SixImportRules) {
+	if !iam.IsFileSource(rec.Source) || m.Version.Predates(iam.SixImportRules) {
 		return
 	}
 

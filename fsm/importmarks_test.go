@@ -22,6 +22,9 @@ func importAt(t *testing.T, commandVersion uint64) *importer {
 	return importInto(m)
 }
 
+// versionOfOldMarks is the last command version in which one mark stands for several fields.
+const versionOfOldMarks = 11
+
 // editUser changes a stored user without any consequence.
 func (s *importer) editUser(id iam.ID, edit func(*iam.User)) {
 	s.write(func(tx *store.Tx, _ Meta) {
@@ -56,7 +59,7 @@ var userEdits = map[string]func(u *iam.User, n int){
 }
 
 func TestSourceChangesOnlyTheFieldThatItChanges(t *testing.T) {
-	for _, firstVersion := range []uint64{OldestVersion, version} {
+	for _, firstVersion := range []uint64{versionOfOldMarks, version} {
 		for _, name := range slices.Sorted(maps.Keys(userEdits)) {
 			s, row := importAt(t, firstVersion), theirs(3, "cat", "h")
 			editAll := func(u *iam.User, n int) {
@@ -126,7 +129,7 @@ func TestSourceChangesOnlyTheFieldOfAClientThatItChanges(t *testing.T) {
 		}
 	}
 
-	for _, firstVersion := range []uint64{OldestVersion, version} {
+	for _, firstVersion := range []uint64{versionOfOldMarks, version} {
 		for _, name := range slices.Sorted(maps.Keys(clientEdits)) {
 			s, row := importAt(t, firstVersion), tool(7, "shop", "h")
 			editAll(&row.Client, 0)
@@ -177,7 +180,7 @@ func TestEditsOfBothSidesDoNotOpenAClient(t *testing.T) {
 }
 
 func TestSourceChangesOnlyTheTextOfAScopeThatItChanges(t *testing.T) {
-	for _, firstVersion := range []uint64{OldestVersion, version} {
+	for _, firstVersion := range []uint64{versionOfOldMarks, version} {
 		s := importAt(t, firstVersion)
 		scope := iam.Scope{ID: id('P', 1), Name: "read:orders", Description: "there", Resource: "orders"}
 		s.bring(ImportBatch{Scopes: []iam.Scope{scope}})
@@ -198,7 +201,7 @@ func TestSourceChangesOnlyTheTextOfAScopeThatItChanges(t *testing.T) {
 }
 
 func TestChangedRowConvertsItsRecord(t *testing.T) {
-	s, row := importAt(t, OldestVersion), theirs(3, "cat", "h")
+	s, row := importAt(t, versionOfOldMarks), theirs(3, "cat", "h")
 	row.User.LastName, row.User.Locale = "Hill", "de"
 	dan := with(theirs(4, "dan", "h"), func(u *iam.User) { u.FirstName = "Dan" })
 	s.bring(people(row, dan))
@@ -306,7 +309,7 @@ func TestRecordOfAUserStaysSmall(t *testing.T) {
 			return size
 		}
 
-		before, now := sizeAt(OldestVersion), sizeAt(version)
+		before, now := sizeAt(versionOfOldMarks), sizeAt(version)
 		t.Logf("%s: %d bytes, and %d before", name, now, before)
 		if now > 150 {
 			t.Errorf("the record of a row from a %s has %d bytes", name, now)
@@ -314,7 +317,7 @@ func TestRecordOfAUserStaysSmall(t *testing.T) {
 	}
 }
 
-// TestRecordedImportsChangeNobodyAgain sends each recorded batch once more at the end of its log. If the previous rules
+// TestRecordedImportsChangeNobodyAgain sends each recorded batch once more at the end of its log. If the old rules
 // change no user and no client, today's must not, neither when they convert the records nor afterwards.
 func TestRecordedImportsChangeNobodyAgain(t *testing.T) {
 	need.FullRun(t, "replays the logs of every release")
@@ -333,7 +336,7 @@ func TestRecordedImportsChangeNobodyAgain(t *testing.T) {
 
 			_, _ = replayLog(empty.fsm, log, func(tx *store.Tx) { // some old logs end in an entry that is damaged
 				for i, batch := range batches {
-					if changesOfRepeat(tx, batch, OldestVersion) != "" {
+					if changesOfRepeat(tx, batch, versionOfOldMarks) != "" {
 						continue
 					}
 

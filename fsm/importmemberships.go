@@ -127,7 +127,7 @@ func (b *importing) withholdOwnGrants(u *iam.User, old iam.User) {
 // take it away.
 func (b *importing) withholdWithoutRule(u *iam.User, t iam.MembershipTerms) {
 	p, exists := b.tx.Provider(t.Provider)
-	if !exists || !b.m.Version.Has(iam.MembershipsNeedRules) || access.HasRuleFor(&b.tx.Reader, p, t.ID) {
+	if !exists || b.m.Version.Predates(iam.MembershipsNeedRules) || access.HasRuleFor(&b.tx.Reader, p, t.ID) {
 		return
 	}
 

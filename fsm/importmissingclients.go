@@ -28,7 +28,7 @@ func (b *importing) settleKeysOfReturnedClient(old, c iam.Client) {
 	case old.Active: // an administrator has enabled it meanwhile
 	case !c.Active:
 		endCredentials(b.tx, b.m, c.ID, access.ClientRevoked)
-	case !endsLogins(old, c), KeepsPeoplesKeys(b.m.Version, enabled, c):
+	case !endsLogins(old, c), keepsKeysInEntry(b.m, enabled, c):
 		sparePeoplesKeys(b.tx, b.m, old)
 	}
 }

@@ -21,7 +21,8 @@ func (b *importing) withOwnGroups(row ImportedUser) ImportedUser {
 	isNew := row.Organization != nil && slices.ContainsFunc(b.out.NewOrganizations, func(o NamedOrganization) bool {
 		return o.ID == row.Organization.ID && o.Name != row.Organization.Name
 	})
-	if !b.m.Version.Has(iam.SixImportRules) || (!isNew && !slices.ContainsFunc(row.Groups, isMissing) && !b.needsOtherName(row)) {
+	if b.m.Version.Predates(iam.SixImportRules) ||
+		(!isNew && !slices.ContainsFunc(row.Groups, isMissing) && !b.needsOtherName(row)) {
 		return row
 	}
 

@@ -21,7 +21,7 @@ type NamedOrganization struct {
 	// KeyMayBeTitle says that the source has no titles beside its keys.
 	KeyMayBeTitle bool `cbor:"5,keyasint,omitempty"`
 	// Spelling is for iam.Organization.ImportKey.
-	Spelling string `cbor:"6,keyasint,omitempty" since:"12"`
+	Spelling string `cbor:"6,keyasint,omitempty"`
 }
 
 // MaxNameFromTitle leaves room for the suffix that keeps two organizations apart.
@@ -109,7 +109,7 @@ func (f *OrganizationFinder) isOnlyNamesake(o iam.Organization, n *NamedOrganiza
 	_, hasOwn := f.Reader.Organization(n.ID)
 	if !n.KeyMayBeTitle { // an import names an organization after its title, which may be another's key
 		isOther := hasOwn || (o.ID.IsDerived() && iam.Fold(o.Title) != iam.Fold(n.Title))
-		return isOther && f.Reader.CommandVersion().Has(iam.SixImportRules)
+		return isOther && !f.Reader.CommandVersion().Predates(iam.SixImportRules)
 	}
 	return hasOwn || o.ID == ImportedOrganizationID(o.Title)
 }

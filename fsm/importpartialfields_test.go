@@ -8,7 +8,7 @@ import (
 )
 
 func TestUnchangedRowOfAnEarlierImportGetsFieldMarks(t *testing.T) {
-	s := importAt(t, OldestVersion)
+	s := importAt(t, versionOfOldMarks)
 	row := theirs(3, "cat", "h")
 	row.User.Locale = "de"
 	s.bring(people(row))
@@ -28,7 +28,7 @@ func TestUnchangedRowOfAnEarlierImportGetsFieldMarks(t *testing.T) {
 }
 
 func TestFirstFileWithFieldMarksLiftsOnlyItsOwnShell(t *testing.T) {
-	testFirstFileWithFieldMarks(t, OldestVersion)
+	testFirstFileWithFieldMarks(t, versionOfOldMarks)
 	testFirstFileWithFieldMarks(t, version)
 }
 
@@ -48,7 +48,7 @@ func testFirstFileWithFieldMarks(t *testing.T, later uint64) {
 		{"restricted by the file", restricted, nil, ""},
 		{"restricted by the file, which now has a shell", restricted, ordinary, "/bin/bash"},
 	} {
-		s := importAt(t, OldestVersion)
+		s := importAt(t, versionOfOldMarks)
 		row := theirs(3, "cat", "h")
 		row.User.Locale = "de"
 		row.User.Attributes = c.imported
@@ -76,7 +76,7 @@ func testFirstFileWithFieldMarks(t *testing.T, later uint64) {
 }
 
 func TestCorrectedRowKeepsEditsFromBeforeFieldMarks(t *testing.T) {
-	s := importAt(t, OldestVersion)
+	s := importAt(t, versionOfOldMarks)
 	row := theirs(3, "cat", "h")
 	row.User.FirstName = "Catherine"
 	row.User.Locale = "de"

@@ -31,7 +31,7 @@ func idNamed(r *store.Reader, kind iam.ImportKind, name string) iam.ID {
 
 // given returns the IDs for iam.Imported.Given.
 func (b *importing) given(kind iam.ImportKind, names []string) (ids []iam.ID) {
-	if !b.m.Version.Has(iam.SixImportRules) {
+	if b.m.Version.Predates(iam.SixImportRules) {
 		return nil
 	}
 
@@ -58,7 +58,7 @@ func (b *importing) ownScopes(scopes []iam.ID, rec iam.Imported, part int) []iam
 	noScopes.add()
 
 	isRecorded := len(rec.Given) > 0 || markAt(rec.Marks, part) == markAt(noScopes.marks, 0)
-	if !isRecorded || !b.m.Version.Has(iam.SixImportRules) {
+	if !isRecorded || b.m.Version.Predates(iam.SixImportRules) {
 		return nil
 	}
 	return iam.Without(scopes, rec.Given)

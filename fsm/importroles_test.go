@@ -254,7 +254,7 @@ func TestImportValidates(t *testing.T) {
 // imported it.
 func TestImportWithMoreParts(t *testing.T) {
 	m := peopled(t)
-	m.atVersion(OldestVersion)
+	m.atVersion(versionOfOldMarks)
 	s := importInto(m)
 	cat := theirs(3, "cat", "h", "user")
 	s.want("+1 ~0 =0 -0 !0", people(cat))

@@ -87,7 +87,7 @@ func (b *importing) scope(s iam.Scope) {
 // markTextsOfScope tells which of the two texts the source may have changed. They also share the mark partText.
 func (b *importing) markTextsOfScope(rec *iam.Imported, s iam.Scope) changedFields {
 	both := changedFields{"Description", "Resource"}
-	if !b.m.Version.Has(iam.SixImportRules) {
+	if b.m.Version.Predates(iam.SixImportRules) {
 		return both
 	}
 

@@ -121,8 +121,8 @@ type Newcomer struct {
 	DisplayName  string `cbor:"3,keyasint,omitempty"`
 	PasswordHash string `cbor:"4,keyasint"`
 	Locale       string `cbor:"1680,keyasint,omitempty"`
-	FirstName    string `cbor:"5,keyasint,omitempty" since:"12"`
-	LastName     string `cbor:"6,keyasint,omitempty" since:"12"`
+	FirstName    string `cbor:"5,keyasint,omitempty"`
+	LastName     string `cbor:"6,keyasint,omitempty"`
 }
 
 // Revokes implements sometimesRevoking, as in ChangeMembers.

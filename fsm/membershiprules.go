@@ -45,7 +45,7 @@ func rulesRemovedByChange(m Meta, old, p iam.Provider) *iam.RemovedRules {
 	}
 
 	stopsFilling := old.SyncGroups && !p.SyncGroups
-	if !m.Version.Has(iam.MembershipsNeedRules) || (len(roles) == 0 && !stopsFilling) {
+	if m.Version.Predates(iam.MembershipsNeedRules) || (len(roles) == 0 && !stopsFilling) {
 		return old.RemovedRules
 	}
 	return old.RemovedRules.With(roles, stopsFilling)
@@ -54,7 +54,7 @@ func rulesRemovedByChange(m Meta, old, p iam.Provider) *iam.RemovedRules {
 // noteGroupHandedOver removes the rule of a group's former provider, if another provider fills the group now.
 func noteGroupHandedOver(tx *store.Tx, m Meta, old, g iam.Group) {
 	isHandedOver := g.Provider != old.Provider && !g.Provider.IsZero()
-	if p, exists := tx.Provider(old.Provider); exists && isHandedOver && m.Version.Has(iam.MembershipsNeedRules) {
+	if p, exists := tx.Provider(old.Provider); exists && isHandedOver && !m.Version.Predates(iam.MembershipsNeedRules) {
 		p.RemovedRules = p.RemovedRules.With([]iam.ID{g.ID}, false)
 		tx.PutProvider(p)
 	}
@@ -62,11 +62,7 @@ func noteGroupHandedOver(tx *store.Tx, m Meta, old, g iam.Group) {
 
 // noteRulesRemovedEarlier lets the upgrade take the roles that earlier releases have left without a rule. It leaves the
 // groups, because turning off SyncGroups was a way to keep their members.
-func noteRulesRemovedEarlier(tx *store.Tx, m Meta) {
-	if !m.Version.Has(iam.MembershipsNeedRules) {
-		return
-	}
-
+func noteRulesRemovedEarlier(tx *store.Tx) {
 	for _, p := range tx.ProvidersThat(store.IsDirectory) {
 		if len(tx.LinksTo(p.ID, 1)) > 0 {
 			p.RemovedRules = p.RemovedRules.With(nil, false)

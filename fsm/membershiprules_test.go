@@ -177,19 +177,21 @@ func TestGroupsGoWithTheirRule(t *testing.T) {
 }
 
 func TestUpgradeTakesRolesWithoutARule(t *testing.T) {
-	m := peopled(t)
-	m.atVersion(OldestVersion)
-	withDirectoryRoles(m)
-	m.do(&PutGroup{Group: iam.Group{ID: finance, Name: "Finance", Provider: acme, ExternalID: "finance"}})
-	m.syncGroups(true)
-	m.asProvider(bob, func(u *iam.User) { u.Groups = []iam.ID{finance} })
+	for _, next := range []uint64{OldestVersion, Version()} { // a restore skips OldestVersion
+		m := peopled(t)
+		m.atVersion(uint64(iam.MembershipsNeedRules) - 1)
+		withDirectoryRoles(m)
+		m.do(&PutGroup{Group: iam.Group{ID: finance, Name: "Finance", Provider: acme, ExternalID: "finance"}})
+		m.syncGroups(true)
+		m.asProvider(bob, func(u *iam.User) { u.Groups = []iam.ID{finance} })
 
-	m.mapRoles(roleService)
-	m.wantHolds(bob, "[Finance] [admin service user]")
+		m.mapRoles(roleService)
+		m.wantHolds(bob, "[Finance] [admin service user]")
 
-	m.do(&Activate{Version: Version()})
-	m.finishProviderChange()
-	m.wantHolds(bob, "[Finance] [service user]")
+		m.do(&Activate{Version: next})
+		m.finishProviderChange()
+		m.wantHolds(bob, "[Finance] [service user]")
+	}
 }
 
 func TestActivationLeavesRolesThatHaveARule(t *testing.T) {

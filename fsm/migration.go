@@ -136,3 +136,19 @@ func (f *FSM) skipAuditNumbers(now iam.Time) {
 
 	f.Committed(changes)
 }
+
+// catchUpWithRules prepares older rows for each rule that an activation brings. Data can skip versions, and a restore
+// goes straight to the newest one.
+func catchUpWithRules(tx *store.Tx, m Meta) {
+	brings := func(rule iam.Migration) bool {
+		passes := m.formerVersion.Predates(rule) && !m.Version.Predates(rule)
+		return passes || m.Version == iam.CommandVersion(rule) // old logs may activate a version twice
+	}
+
+	if brings(iam.MembershipsNeedRules) {
+		noteRulesRemovedEarlier(tx)
+	}
+	if brings(iam.ProvisionersAreRecorded) {
+		presumeProvisioners(tx, m)
+	}
+}

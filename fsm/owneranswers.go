@@ -19,7 +19,7 @@ type FollowProvider struct {
 	AskedAfter uint64           `cbor:"2,keyasint"`
 	Answers    []ProviderAnswer `cbor:"3,keyasint"`
 	// ListsGroups says that an answer had the claim for groups; see iam.Provider.RefreshListsGroups.
-	ListsGroups bool `cbor:"4,keyasint,omitempty" since:"12"`
+	ListsGroups bool `cbor:"4,keyasint,omitempty"`
 }
 
 // MaxProviderAnswers bounds one FollowProvider.

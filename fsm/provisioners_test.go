@@ -129,6 +129,11 @@ func TestAPersonProvisionsWhileTheyMay(t *testing.T) {
 }
 
 func TestAccountsFromBeforeTheRecord(t *testing.T) {
+	t.Run("upgrade", func(t *testing.T) { testAccountsFromBeforeTheRecord(t, OldestVersion) })
+	t.Run("restore", func(t *testing.T) { testAccountsFromBeforeTheRecord(t, Version()) })
+}
+
+func testAccountsFromBeforeTheRecord(t *testing.T, next uint64) {
 	upgraded := func(t *testing.T) (c *company, entra, script iam.Client, quiet, changed iam.Link) {
 		c = newCompany(t, uint64(iam.ProvisionersAreRecorded)-1)
 		entra, script = c.addDirectory(2, "entra"), c.addDirectory(3, "script")
@@ -136,7 +141,7 @@ func TestAccountsFromBeforeTheRecord(t *testing.T) {
 		c.provision(entra.ClientID, quiet)
 		c.provision(entra.ClientID, changed)
 
-		c.do(&Activate{Version: OldestVersion})
+		c.do(&Activate{Version: next})
 		c.do(&InheritAccounts{Provider: c.p.ID})
 		c.do(&ConfirmSignIn{Link: quiet})
 		c.now = c.now.Add(40 * oneDay)

@@ -108,7 +108,7 @@ var registry = map[Kind]registration{
 	kindResetPassword:     command[ResetPassword]().revoking(),
 	kindConfirmEmail:      command[ConfirmEmail]().revoking(),
 	kindRequestEmail:      command[RequestEmail](),
-	kindCancelEmailChange: command[CancelEmailChange]().since(12),
+	kindCancelEmailChange: command[CancelEmailChange](),
 	kindChangeEmail:       command[ChangeEmail]().revoking(),
 	// Without a grace period, the old secret must be invalid on all nodes before the response is sent. With one, that
 	// applies to an older secret for which there is no room.
@@ -286,7 +286,7 @@ var registry = map[Kind]registration{
 
 	// FollowProvider suspends the people.
 	kindChangeProviderTokens: command[ChangeProviderTokens](),
-	kindNoteKeyWarnings:      command[NoteKeyWarnings]().since(12),
+	kindNoteKeyWarnings:      command[NoteKeyWarnings](),
 
 	kindEraseResults: command[EraseResults](),
 

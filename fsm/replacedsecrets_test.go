@@ -139,7 +139,7 @@ func TestASecretReplacedBeforeTheUpgradeNeverReturns(t *testing.T) {
 	m.rotateTo(2, time.Hour)
 	m.wantSecrets(1, 2)
 
-	m.do(&Activate{Version: 11})
+	m.do(&Activate{Version: OldestVersion})
 	m.refuse(&RotateSecret{ID: app, Digest: digest(0)}, iam.ValidationError)
 	m.do(&DeleteClient{ID: app})
 	m.refuse(&CreateClient{Client: program(2, "app")}, iam.ValidationError)

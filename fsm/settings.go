@@ -15,7 +15,7 @@ type ChangeSettings struct {
 	Was      uint64       `cbor:"2,keyasint,omitempty"` // the iam.Settings.Version that the caller read
 	Names    string       `cbor:"3,keyasint,omitempty"` // the names of the changed settings, for the audit log
 	// Values has an iam.TextChange for each changed setting. The state machine does not know their names and units.
-	Values []string `cbor:"4,keyasint,omitempty" since:"12"`
+	Values []string `cbor:"4,keyasint,omitempty"`
 }
 
 // Revokes implements sometimesRevoking. Only apply can tell whether a ban on "keystone login" is new, so every ban counts.

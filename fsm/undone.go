@@ -109,7 +109,7 @@ func setClientActive(tx *store.Tx, m Meta, old iam.Client, active bool) {
 // deferToRestore lets an import or a feed only decide whether a suspended client is enabled once its changes have left
 // the list. It tells whether it has kept the client disabled.
 func deferToRestore(tx *store.Tx, m Meta, old iam.Client, c *iam.Client) (held bool) {
-	if old.Active || !tx.HasUndoneChanges() || !m.Version.Has(iam.OneWayToChange) {
+	if old.Active || !tx.HasUndoneChanges() || m.Version.Predates(iam.OneWayToChange) {
 		return false
 	}
 

@@ -42,13 +42,3 @@ func repeatForProvider(tx *store.Tx, m Meta, p iam.Provider, change *iam.UndoneC
 	tx.PutProvider(p)
 	return nil
 }
-
-// needsVersion knows that only this release lists a change that suspends a provider. A restore activates its version first.
-func (c *ListUndoneChanges) needsVersion() uint64 {
-	for _, change := range c.Changes {
-		if change.SubjectType == iam.SubjectProvider && change.Suspends() {
-			return uint64(iam.OneWayToChange)
-		}
-	}
-	return 0
-}

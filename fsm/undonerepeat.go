@@ -83,7 +83,7 @@ func userAfter(m Meta, u iam.User, change iam.UndoneChange) iam.User {
 	terms, _ := u.RecordedTerms(change.Item)
 
 	switch {
-	case change.Kind == iam.UndoneDisabling && (u.Active || m.Version.Has(iam.OneWayToChange)):
+	case change.Kind == iam.UndoneDisabling && (u.Active || !m.Version.Predates(iam.OneWayToChange)):
 		u.Active, u.Hold = false, iam.HoldDisabled // UpdateUser keeps a lock-down
 	case change.Kind == iam.UndoneSuspension:
 		u.Suspension.By |= change.Doubts

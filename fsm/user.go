@@ -17,7 +17,7 @@ type CreateUser struct {
 	Link   *iam.Link            `cbor:"2,keyasint,omitempty"`
 	Source iam.MembershipSource `cbor:"360,keyasint,omitempty"` // of the roles and groups; 0: an administrator
 	// Reason is why the actor makes the change. Only the audit log keeps it.
-	Reason string `cbor:"1760,keyasint,omitempty" since:"12"`
+	Reason string `cbor:"1760,keyasint,omitempty"`
 }
 
 func (c *CreateUser) event() Event { return Event{"user.created", c.User.ID.String()} }
@@ -161,7 +161,7 @@ type UpdateUser struct {
 	// Inferred says that the user loses roles or groups only because their provider no longer shows these groups.
 	Inferred bool `cbor:"1190,keyasint,omitempty"`
 	// Answer is set if the roles and groups follow a provider. It limits those that the user gains.
-	Answer *MembershipAnswer `cbor:"1720,keyasint,omitempty" since:"12"`
+	Answer *MembershipAnswer `cbor:"1720,keyasint,omitempty"`
 	// Reported is set if the email address follows another system.
 	Reported *AddressReport `cbor:"185,keyasint,omitempty"`
 	// EndsLockDown allows enabling a locked-down user, whose credentials were replaced or have not been stolen.
@@ -171,7 +171,7 @@ type UpdateUser struct {
 	// Confirms says that an administrator confirms the person in place of the provider that owns their account.
 	Confirms bool `cbor:"270,keyasint,omitempty"`
 	// Reason is why the actor makes the change. Only the audit log keeps it.
-	Reason string `cbor:"1760,keyasint,omitempty" since:"12"`
+	Reason string `cbor:"1760,keyasint,omitempty"`
 }
 
 func (c *UpdateUser) event() Event { return Event{"user.updated", c.User.ID.String()} }

@@ -62,10 +62,7 @@ func (c *Activate) Validate() error {
 // apply starts a sweep for rows left by older versions. It need not store the version, which is recorded for every entry.
 func (*Activate) apply(tx *store.Tx, m Meta) (any, error) {
 	tx.BeginSweep(0)
-	noteRulesRemovedEarlier(tx, m)
-	if m.Version == iam.CommandVersion(iam.ProvisionersAreRecorded) { // all older data passes through OldestVersion
-		presumeProvisioners(tx, m)
-	}
+	catchUpWithRules(tx, m)
 	return nil, nil
 }
 
@@ -84,7 +81,7 @@ func (f *FSM) understands(meta store.Meta) error {
 
 // A node stops at a log entry with a field that it does not know. So a new field declares its command version in a tag:
 //
-//	Example bool `cbor:"500,keyasint,omitempty" since:"12"`
+//	Example bool `cbor:"500,keyasint,omitempty" since:"13"`
 //
 // The tag holds in every command that carries the field, at any depth.
 

@@ -39,10 +39,6 @@ func (v *verifier) settleTimes(s *api.ImportUser, here *iam.User) {
 	if hasPassed(s.ExpiresAt) && here.ExpiredAt(now) && !v.exported { // earlier imports have disabled such a user
 		s.Active = s.Active && here.Active
 	}
-
-	if !v.now.CommandVersion().Has(iam.SixImportRules) { // no import can store these times yet
-		s.DisabledUntil, s.PasswordExpiresAt = time.Time{}, time.Time{}
-	}
 }
 
 // passwordWasSetHere tells whether the user's password is newer than anything that the source knows.

@@ -211,8 +211,7 @@ func (v *verifier) here(kind iam.ImportKind, id iam.ID) {
 		return
 	}
 
-	isPaused := record.Missing || !v.now.CommandVersion().Has(iam.SixImportRules) // older rules can't pause
-	if brought && v.names[id] != "" && !v.o.Strict && isPaused {
+	if brought && v.names[id] != "" && !v.o.Strict && record.Missing {
 		v.report.Paused = append(v.report.Paused, kind.String()+" "+v.names[id])
 		return
 	}

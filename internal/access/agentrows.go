@@ -60,7 +60,7 @@ func (a *Actor) obstacleToRow(after *store.Reader, c store.Change) *obstacle {
 	}
 
 	isAllowed := onlyKeepsTrack(c.Row)
-	if !after.EntryVersion().Has(iam.OneWayToChange) {
+	if after.EntryVersion().Predates(iam.OneWayToChange) {
 		isAllowed = !wasBeyondAgents(c.Row)
 	}
 	return beyondAgentIf(!isAllowed, "it concerns more than your organization")

@@ -233,7 +233,7 @@ func administratorLeavesUsed(a *Actor, t Target) *obstacle {
 
 // correctsInvitations tells whether the actor is an administrator to whom iam.InvitationsCanBeCorrected applies.
 func (a *Actor) correctsInvitations() bool {
-	return a.agent.Kind == iam.AgentAdministrator && a.at.State.CommandVersion().Has(iam.InvitationsCanBeCorrected)
+	return a.agent.Kind == iam.AgentAdministrator && !a.at.State.CommandVersion().Predates(iam.InvitationsCanBeCorrected)
 }
 
 // agentDeletesUser keeps an agent from getting around a hold or an end date by creating the account again.

@@ -154,7 +154,7 @@ func IsInGroup(r *store.Reader, u iam.User, group iam.ID) bool {
 // MayRenew tells whether a user has a direct membership that ends, and so can ask for the group while being in it.
 func MayRenew(r *store.Reader, u iam.User, group iam.ID) bool {
 	terms, _ := u.RecordedTerms(group)
-	return terms.Until != 0 && u.IsMember(group) && r.CommandVersion().Has(iam.MembersAskForRenewal)
+	return terms.Until != 0 && u.IsMember(group) && !r.CommandVersion().Predates(iam.MembersAskForRenewal)
 }
 
 // NeedsNoRequest tells whether a user is in a group, and has no membership to renew.

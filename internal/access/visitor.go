@@ -14,7 +14,7 @@ func AccountEndWith(m Moment, u iam.User, roleOrGroup iam.ID, until iam.Time) ia
 	endsTogether := u.ExpiresAt == terms.Until && !u.ExpiredAt(m.Now)
 	follows := isVisitor(u) && !u.Fed && endsTogether && u.ExpiresBefore(until)
 
-	if !follows || !m.State.CommandVersion().Has(iam.AccountsFollowMemberships) {
+	if !follows || m.State.CommandVersion().Predates(iam.AccountsFollowMemberships) {
 		return u.ExpiresAt
 	}
 	if m.ForManyDecisions().protection.OfUser(u) != "" {

@@ -70,7 +70,7 @@ type Client struct {
 	// OpenPaths of a website or API behind a proxy need no sign-in. One with a slash at its end includes everything below it.
 	OpenPaths []string `cbor:"370,keyasint,omitempty"`
 	// Routes of an API say which scopes its gateway requires. With routes, a request that matches none is refused.
-	Routes []Route `cbor:"371,keyasint,omitempty" since:"12"`
+	Routes []Route `cbor:"371,keyasint,omitempty"`
 
 	// WildcardRedirects allows redirect and logout URIs that end with /*, and stand for all pages below that path.
 	WildcardRedirects bool `cbor:"395,keyasint,omitempty"`

@@ -144,8 +144,8 @@ type FedGroup struct {
 	ManagedBy     []ID `cbor:"410,keyasint,omitempty"`
 	AllowRequests bool `cbor:"411,keyasint,omitempty"`
 
-	SecondPerson  bool  `cbor:"420,keyasint,omitempty" since:"12"`
-	MaxMembership int64 `cbor:"421,keyasint,omitempty" since:"12"`
+	SecondPerson  bool  `cbor:"420,keyasint,omitempty"`
+	MaxMembership int64 `cbor:"421,keyasint,omitempty"`
 
 	Posix PosixChoice `cbor:"600,keyasint,omitzero"`
 
@@ -173,7 +173,7 @@ type FedClient struct {
 
 	Lapses ClientLapses `cbor:"1191,keyasint,omitzero"`
 	// KeysStay says that the last change of Sessions has ended none of people's keys. Lapses has the earlier ones that did.
-	KeysStay bool `cbor:"1720,keyasint,omitempty" since:"12"`
+	KeysStay bool `cbor:"1720,keyasint,omitempty"`
 }
 
 // FedUser is a person in a feed. It has nothing that a sign-in changes.

@@ -29,9 +29,9 @@ type Group struct {
 	// AllowRequests lets people ask the managers for a membership.
 	AllowRequests bool `cbor:"410,keyasint,omitempty"`
 	// SecondPerson means that nobody may give themselves this group's access, or extend it.
-	SecondPerson bool `cbor:"420,keyasint,omitempty" since:"12"`
+	SecondPerson bool `cbor:"420,keyasint,omitempty"`
 	// MaxMembership is the longest time for which a membership can be given, in seconds. 0 means no limit.
-	MaxMembership int64 `cbor:"421,keyasint,omitempty" since:"12" audit:"seconds"`
+	MaxMembership int64 `cbor:"421,keyasint,omitempty" audit:"seconds"`
 	// Organization is the one whose accounts alone can be members, or zero. It never changes.
 	Organization ID `cbor:"350,keyasint,omitzero"`
 }

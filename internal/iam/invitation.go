@@ -25,7 +25,7 @@ type Invitation struct {
 	// Epoch is the number of the epoch in which it was created. A restore must end it, because it would give spent uses back.
 	Epoch uint64 `cbor:"12,keyasint,omitempty"`
 	// ForStaff says that the accounts that are created with the invitation are no outsiders.
-	ForStaff bool `cbor:"13,keyasint,omitempty" since:"12"`
+	ForStaff bool `cbor:"13,keyasint,omitempty"`
 }
 
 // Limits of invitations.

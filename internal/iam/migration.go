@@ -89,10 +89,25 @@ const (
 	UnusedIssuersChange        Migration = 11 // while no account is linked to the provider
 )
 
+// These rules would refuse a confirmed change, or leave people with other memberships, keys and end dates than they got.
+const (
+	MembershipsNeedRules      Migration = 12 // a provider's roles and groups go with the rule that gave them
+	KeysOutlastSignInChanges  Migration = 12 // removing a client's redirect URI or grant type ends none of people's keys
+	MembersAskForRenewal      Migration = 12 // a member whose membership has an end can request the group
+	AccountsFollowMemberships Migration = 12 // extending a visitor's membership extends the account that ends with it
+	InvitationsCanBeCorrected Migration = 12 // an organization's administrators delete or readdress only unused accounts
+	OneWayToChange            Migration = 12 // a change of a user or a client has the same consequences by every writer
+	SixImportRules            Migration = 12 // those of docs/reference/imports.md, with a mark for each field
+)
+
 // With these rules too, entries of version 10 reach their state hash, by which a continuous backup of format 1 is checked.
+// The changed rows of format 2, which can follow such entries, fit no other state.
 const (
 	AuditNamesProviders      Migration = 11 // in the entries of sign-ins, links and new accounts
 	AwaitedDeletionsAreDated Migration = 11 // an import records since when a row awaits deletion
+	GrantsAreAccountable     Migration = 12 // the audit log has a request's reason, and imports mark a group's rules
+	ValuesAreAudited         Migration = 12 // the old and new values of settings, rules and mapped attributes
+	RADIUSTextsAreHidden     Migration = 12 // in the audit log, because they can be secrets
 )
 
 // NodesAreAnnounced writes audit entries about members. A new cluster's first members come before any version, and

@@ -19,7 +19,7 @@ type Organization struct {
 	Disabled bool   `cbor:"6,keyasint,omitempty"`
 
 	// ImportKey is the key for which an import has created the organization, as it was spelled.
-	ImportKey string `cbor:"1491,keyasint,omitempty" since:"12"`
+	ImportKey string `cbor:"1491,keyasint,omitempty"`
 
 	CreatedAt Time   `cbor:"7,keyasint"`
 	UpdatedAt Time   `cbor:"8,keyasint"`

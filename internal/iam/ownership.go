@@ -31,7 +31,7 @@ type Ownership struct {
 	// was disabled or deleted.
 	StoppedWithOwner bool `cbor:"333,keyasint,omitempty"`
 	// WarnedAt is when the person was last told that their keys will reach the provider's limit.
-	WarnedAt Time `cbor:"1460,keyasint,omitempty" since:"12"`
+	WarnedAt Time `cbor:"1460,keyasint,omitempty"`
 }
 
 // OwnedByProvider tells whether an OpenID or SAML provider owns the account, even if that provider was deleted.

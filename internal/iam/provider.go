@@ -51,14 +51,14 @@ type Provider struct {
 	HasInherited bool `cbor:"275,keyasint,omitempty"`
 	// RefreshListsGroups says that the answer to a refresh token has had the claim for groups. From then on, an answer
 	// without it means that the person has none. Only the state machine writes it.
-	RefreshListsGroups bool `cbor:"1460,keyasint,omitempty" since:"12"`
+	RefreshListsGroups bool `cbor:"1460,keyasint,omitempty"`
 
 	CreatedAt Time   `cbor:"15,keyasint"`
 	Version   uint64 `cbor:"16,keyasint"` // log index of the last change
 	// SignOut is set while sessions that the provider has opened are being ended. Only the state machine writes it.
 	SignOut *ProviderSignOut `cbor:"50,keyasint,omitempty"`
 	// RemovedRules is set while people lose the memberships of removed rules. Only the state machine writes it.
-	RemovedRules *RemovedRules `cbor:"1720,keyasint,omitzero" since:"12"`
+	RemovedRules *RemovedRules `cbor:"1720,keyasint,omitzero"`
 	// Brake is left over from command version 7, and holds nobody back.
 	Brake LeaverBrake `cbor:"1180,keyasint,omitzero"`
 	// Faults are those of a directory at its last check. Only the state machine writes them.

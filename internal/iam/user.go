@@ -64,9 +64,9 @@ type User struct {
 	MustChangePassword bool `cbor:"75,keyasint,omitempty"`
 	ExpiresAt          Time `cbor:"76,keyasint,omitempty"` // when the account stops working; 0 = never
 	// DisabledUntil is when the leader enables a user whom a source has banned, or whose first day has not come.
-	DisabledUntil Time `cbor:"1495,keyasint,omitempty" since:"12"`
+	DisabledUntil Time `cbor:"1495,keyasint,omitempty"`
 	// PasswordExpiresAt is when the leader sets MustChangePassword. A password that is set in Keystone clears it.
-	PasswordExpiresAt Time `cbor:"1496,keyasint,omitempty" since:"12"`
+	PasswordExpiresAt Time `cbor:"1496,keyasint,omitempty"`
 	// EnabledAt is when the account was last enabled or imported while inactivity was counted; see LastUse.
 	EnabledAt Time `cbor:"77,keyasint,omitempty"`
 	// SignedOutAtEnd is the ExpiresAt for which the user's sessions were ended.

@@ -43,7 +43,7 @@ func (s *Service) Import(ctx context.Context, t Target, batch *fsm.ImportBatch, 
 	}
 
 	obstacles := map[iam.ID]access.Decision{}
-	if !dryRun && s.State.CommandVersion().Has(iam.SixImportRules) {
+	if !dryRun {
 		if obstacles, err = batch.SkipUnchanged(s.State.Store, s.Login.Now()); err != nil {
 			return out, 0, err
 		}

@@ -219,10 +219,6 @@ func (s *Service) JoinAsNewcomer(ctx context.Context, o fsm.Origin, i OpenedInvi
 		return user, err
 	}
 
-	if !s.State.CommandVersion().Has(iam.InvitationsCanBeCorrected) {
-		profile = iam.Profile{DisplayName: iam.User{Profile: profile}.Name()}
-	}
-
 	id := iam.NewID()
 	o.Actor = id.String()
 	res, err := s.State.Propose(ctx, o, &fsm.AcceptInvitation{

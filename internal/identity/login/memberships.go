@@ -52,11 +52,7 @@ func (s *Service) takeMemberships(
 				return nil
 			}
 
-			update := &fsm.UpdateUser{User: next, IfVersion: old.Version, Inferred: a.inferred}
-			if r.CommandVersion().Has(iam.MembershipsNeedRules) {
-				update.Answer = &answer
-			}
-			cmd = update
+			cmd = &fsm.UpdateUser{User: next, IfVersion: old.Version, Inferred: a.inferred, Answer: &answer}
 			return nil
 		})
 		return cmd, err

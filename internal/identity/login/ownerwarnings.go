@@ -28,8 +28,7 @@ const peoplePerStep = 5000
 func (w *ownerWatch) warnOfLapsingKeys(ctx context.Context) {
 	p := w.provider
 	pause := min(w.hour(), access.KeyWarningTime(p)/4)
-	canWarn := w.Mailer.Configured() && w.State.CommandVersion().Has(iam.LapsingKeysAreAnnounced)
-	if time.Since(w.warnings.finishedAt) < pause || !canWarn || p.Disabled {
+	if time.Since(w.warnings.finishedAt) < pause || !w.Mailer.Configured() || p.Disabled {
 		return
 	}
 

@@ -77,7 +77,7 @@ func (w *ownerWatch) storeConfirmations(ctx context.Context, batch tokenBatch) e
 	listsGroups := func(h tokenHolder) bool { return h.answer.ListsGroups }
 	if !p.RefreshListsGroups && slices.ContainsFunc(batch.holders, listsGroups) {
 		p.RefreshListsGroups = true
-		command.ListsGroups = w.State.CommandVersion().Has(iam.RefreshesShowGroups)
+		command.ListsGroups = true
 	}
 
 	for i := range batch.holders {

@@ -55,12 +55,3 @@ func (in *incomingBatch) apiKey(row api.ImportAPIKey) {
 	in.noteKept(iam.ImportAPIKey, iam.ImportedKeyID(k.Digest), notes)
 	in.batch.APIKeys = append(in.batch.APIKeys, k)
 }
-
-// checkKeysAreImported refuses API keys during a rolling upgrade, because older nodes would not accept them.
-func (s Service) checkKeysAreImported(in *incomingBatch) error {
-	if in.batch.HasAPIKeys() && !s.State.CommandVersion().Has(iam.KeysAreImported) {
-		return iam.Errorf(iam.Conflict, "API keys can be imported only after all nodes have been upgraded. "+
-			"Finish the upgrade, and run the import again.")
-	}
-	return nil
-}

@@ -10,14 +10,7 @@ import (
 )
 
 // readKeys reads the paused and the exported rows of a request.
-func (s Service) readKeys(r api.ImportRequest, batch *fsm.ImportBatch) (err error) {
-	if !s.State.CommandVersion().Has(iam.SixImportRules) {
-		if len(r.Exported) > 0 {
-			return iam.Errorf(iam.Conflict, "An export can be recorded only after all nodes have been upgraded.")
-		}
-		return nil // a sync must go on. The holders of a missing role still lose it through their rows
-	}
-
+func readKeys(r api.ImportRequest, batch *fsm.ImportBatch) (err error) {
 	if batch.Paused, err = parseKeys("paused", r.Paused); err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package importmerge
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
@@ -30,17 +29,4 @@ func (s Service) keepExpiredDisabled(ctx context.Context, r *api.ImportRequest) 
 		}
 		return nil
 	})
-}
-
-// dropTimesBefore leaves out the times that nodes can't store until iam.SixImportRules. A later import brings them.
-func (s Service) dropTimesBefore(r *api.ImportRequest) {
-	if s.State.CommandVersion().Has(iam.SixImportRules) {
-		return
-	}
-
-	for _, users := range [][]api.ImportUser{r.Users, r.RefusedUsers} {
-		for i := range users {
-			users[i].DisabledUntil, users[i].PasswordExpiresAt = time.Time{}, time.Time{}
-		}
-	}
 }

@@ -40,8 +40,8 @@ var omittable = []string{
 }
 
 // nameFields tells the state machine which fields of users the source has.
-func (in *incomingBatch) nameFields(r api.ImportRequest, version iam.CommandVersion) {
-	if r.Partial != nil && version.Has(iam.SixImportRules) {
+func (in *incomingBatch) nameFields(r api.ImportRequest) {
+	if r.Partial != nil {
 		in.batch.Omitted = iam.Without(omittable, r.Partial.Fields)
 	}
 	if slices.Contains(in.batch.Omitted, "is_active") {

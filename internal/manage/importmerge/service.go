@@ -34,7 +34,6 @@ func (s Service) Import(
 		return answer, 0, err
 	}
 
-	s.dropTimesBefore(&r)
 	if err := s.keepExpiredDisabled(ctx, &r); err != nil {
 		return answer, 0, err
 	}
@@ -70,17 +69,12 @@ func (s Service) Import(
 	in.batch.Refused += settled.refused + len(unreadable)
 	in.notes = append(in.notes, unreadable...)
 	in.batch.Blocked = append(blocked, settled.disabled...)
-	if s.State.CommandVersion().Has(iam.SixImportRules) {
-		in.addOrigins(r.Users, settled)
-	}
 
+	in.addOrigins(r.Users, settled)
 	in.addRefusedUsers(r.RefusedUsers)
-	in.nameFields(r, s.State.CommandVersion())
+	in.nameFields(r)
 
-	if err := s.readKeys(r, &in.batch); err != nil {
-		return answer, 0, err
-	}
-	if err := s.checkKeysAreImported(in); err != nil {
+	if err := readKeys(r, &in.batch); err != nil {
 		return answer, 0, err
 	}
 	if err := s.checkGroupIdentities(ctx, in); err != nil {

@@ -114,8 +114,6 @@ func (s *Service) checkIdentity(old, next iam.Client, spec api.ClientSpec) error
 		return iam.Invalid("linux", "cannot be changed: create a new client instead")
 	case exists:
 		return nil
-	case next.IsAPI() && !s.State.CommandVersion().Has(iam.APIsAreKnown):
-		return iam.Invalid("protocol", "can be \"api\" only after all nodes have been upgraded")
 	case spec.ClientID != "" && next.ClientID != spec.ClientID:
 		return iam.Invalid("client_id", "must be left out, or match the entityID in the SAML metadata")
 	case iam.Fold(next.ClientID) == iam.Fold(s.View.Issuer()):
@@ -175,7 +173,7 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 	}
 
 	p.describeEnded = func(written iam.Client) []string {
-		return endedByClientChange(s.State.CommandVersion(), old, written)
+		return endedByClientChange(old, written)
 	}
 	p.command = func(ctx context.Context, o fsm.Origin) (fsm.Command, error) {
 		err := cmp.Or(s.checkRADIUSNetworks(ctx, old, next), s.createBuiltIn(ctx, o, scopes))
@@ -301,7 +299,7 @@ func (s *Service) RotateSecret(ctx context.Context, e Edit, clientID, own string
 		return nil, err
 	}
 
-	done.Ended = endedByClientChange(s.State.CommandVersion(), before, done.Row)
+	done.Ended = endedByClientChange(before, done.Row)
 	return done, nil
 }
 

@@ -14,7 +14,7 @@ import (
 
 // endedByClientChange returns a sentence for each kind of credential that a change ends. next is the row as it was
 // written.
-func endedByClientChange(v iam.CommandVersion, old, next iam.Client) []string {
+func endedByClientChange(old, next iam.Client) []string {
 	isRepeated := next.Version <= old.Version // a retry with an idempotency key, so old already has the change
 	if old.ID.IsZero() || isRepeated {
 		return nil
@@ -22,7 +22,7 @@ func endedByClientChange(v iam.CommandVersion, old, next iam.Client) []string {
 
 	ended := endedSecrets(old, next)
 	if old.Active { // a disabled client has already lost all access
-		ended = append(ended, endedAccess(v, old, next)...)
+		ended = append(ended, endedAccess(old, next)...)
 	}
 
 	for i, what := range ended {
@@ -45,7 +45,7 @@ func endedSecrets(old, next iam.Client) (ended []string) {
 	return ended
 }
 
-func endedAccess(v iam.CommandVersion, old, next iam.Client) (ended []string) {
+func endedAccess(old, next iam.Client) (ended []string) {
 	if next.Protocol == iam.ProtocolSCIM { // it has no tokens, and nobody signs in to it
 		return nil
 	}
@@ -69,7 +69,7 @@ func endedAccess(v iam.CommandVersion, old, next iam.Client) (ended []string) {
 	}
 
 	endsSessions := next.SessionsFrom != old.SessionsFrom
-	keepsKeys := fsm.KeepsPeoplesKeys(v, old, next)
+	keepsKeys := fsm.KeepsPeoplesKeys(old, next)
 	if endsSessions && keepsKeys {
 		ended = append(ended, "everybody's sessions for it")
 		peoplesAccess = peoplesKeys

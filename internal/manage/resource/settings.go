@@ -75,9 +75,7 @@ func (s *Service) planSettings(by iam.Permissions, old iam.Settings, spec api.Ch
 
 	p.command = func(ctx context.Context, o fsm.Origin) (fsm.Command, error) {
 		change := &fsm.ChangeSettings{Settings: next, Was: old.Version, Names: names}
-		if s.State.CommandVersion().Has(iam.ValuesAreAudited) {
-			change.Values = settings.ValueChanges(old, next)
-		}
+		change.Values = settings.ValueChanges(old, next)
 		return change, withdraw(ctx, o)
 	}
 	if len(changed) == 0 {

@@ -27,11 +27,8 @@ func TestSiteOfAnOlderReleaseReadsNoAPI(t *testing.T) {
 	}
 }
 
-func TestSiteGetsAnAPIOnceAllItsNodesKnowAPIs(t *testing.T) {
+func TestSiteGetsAnAPI(t *testing.T) {
 	v := beginVoyage(t, 1, 1)
-	if _, err := v.ship.Store.Update(func(tx *store.Tx) error { tx.Meta.Needs = fsm.OldestVersion; return nil }); err != nil {
-		t.Fatal(err)
-	}
 
 	api := tradingAPI()
 	v.ashore.do(&fsm.CreateClient{Client: api})
@@ -42,16 +39,8 @@ func TestSiteGetsAnAPIOnceAllItsNodesKnowAPIs(t *testing.T) {
 
 	v.carryFeed()
 	v.ship.view(func(r *store.Reader) {
-		if _, exists := r.Client(api.ID); exists || r.CommandVersion().Has(iam.APIsAreKnown) {
-			t.Errorf("before its upgrade, the site has the API: %v, and the version %d", exists, r.CommandVersion())
-		}
-	})
-
-	v.ship.do(&fsm.Activate{Version: fsm.Version()})
-	v.carryFeed()
-	v.ship.view(func(r *store.Reader) {
 		if all := access.APIs(r); len(all) != 1 || !all[0].Active || len(all[0].Claims) != 1 {
-			t.Errorf("after its upgrade, the site has the APIs %+v", all)
+			t.Errorf("the site has the APIs %+v", all)
 		}
 	})
 }

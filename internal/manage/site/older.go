@@ -43,19 +43,6 @@ func restrictionsOfUsers() (all []restriction) {
 
 func isAPI(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.IsAPI() }
 
-// leaveOutAPIs is for a site whose cluster does not know APIs yet. The first feed after its upgrade brings them.
-func (d *difference) leaveOutAPIs() {
-	steps := len(d.steps)
-	d.steps = slices.DeleteFunc(d.steps, func(s step) bool {
-		if s.key.kind != iam.FedKindClient || s.raw == nil {
-			return false
-		}
-		c, _ := changeOf(s.raw) // it was read once before
-		return isAPI(c)
-	})
-	d.added -= steps - len(d.steps)
-}
-
 // needsOf returns the Needs of a row.
 func needsOf(c iam.FeedChange) (needs []string) {
 	for _, r := range restrictions {
@@ -78,23 +65,4 @@ func restrictionOf(c iam.FeedChange) string {
 
 func isUnknownNeed(need string) bool {
 	return !slices.ContainsFunc(restrictions, func(r restriction) bool { return r.need == need })
-}
-
-// forgetThatKeysStay is for a site whose cluster does not have command version 12 yet, and so can't store the field.
-func forgetThatKeysStay(part iam.FeedPart) {
-	for _, c := range part.Changes {
-		if c.Client != nil {
-			c.Client.KeysStay = false
-		}
-	}
-}
-
-// forgetRulesOfGrants is for a site whose cluster can't enforce a group's rules for grants yet. Such a group has no
-// managers there until the first feed after the upgrade.
-func forgetRulesOfGrants(part iam.FeedPart) {
-	for _, c := range part.Changes {
-		if g := c.Group; g != nil && (g.SecondPerson || g.MaxMembership != 0) {
-			g.SecondPerson, g.MaxMembership, g.ManagedBy, g.AllowRequests = false, 0, nil, false
-		}
-	}
 }

@@ -118,9 +118,6 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 
 	if err := f.State.Read(func(r *store.Reader) (err error) {
 		d, repeated, err = a.compare(r, f.Now())
-		if !r.CommandVersion().Has(iam.APIsAreKnown) {
-			d.leaveOutAPIs()
-		}
 		return err
 	}); err != nil || repeated || dryRun {
 		return d, repeated, err
@@ -141,12 +138,6 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 	o.RequestID, a.begin.Upload = iam.ID{}, iam.NewID()
 	for a.begin.Parts = 0; len(d.steps) > 0; a.begin.Parts++ {
 		part, err := d.nextPart(a.begin.Parts)
-		if !f.State.CommandVersion().Has(iam.KeysOutlastSignInChanges) {
-			forgetThatKeysStay(part)
-		}
-		if !f.State.CommandVersion().Has(iam.GrantsAreAccountable) {
-			forgetRulesOfGrants(part)
-		}
 		if err == nil {
 			_, err = f.State.Propose(ctx, o, &fsm.StageFeed{Upload: a.begin.Upload, IfVersion: a.begin.IfVersion, Part: part})
 		}

@@ -365,7 +365,7 @@ func (s *selection) configuration() (all []iam.FeedChange) {
 			Lapses:   s.r.RuleMarks(c.ID).ClientLapses(),
 		}
 
-		row.KeysStay = access.SparedPeoplesKeys(s.r, &c) && s.r.CommandVersion().Has(iam.KeysOutlastSignInChanges)
+		row.KeysStay = access.SparedPeoplesKeys(s.r, &c)
 		row.Client.Scopes, row.Client.Hold, row.Client.AccessRules = nil, "", c.WithReferences(s.portableID)
 
 		for _, name := range c.Asks {

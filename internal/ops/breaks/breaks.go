@@ -28,30 +28,7 @@ type Cluster struct {
 type check func(Cluster) *Break
 
 // checks has the order of the release's page.
-var checks = []check{
-	// Identity providers
-	refreshTokensConfirmLess,
-	rolesWithoutRule,
-	groupsWithoutRule,
-	domainsBelongToProviders,
-
-	// Outsiders and audiences
-	openProvidersCreateOutsiders,
-	outsidersHaveOwnAudience,
-	sharedAudiencesNeedAdministrators,
-
-	// Imports
-	importedGroupsAreTheOrganizations,
-	missingUsersAreDeleted,
-
-	// Limits
-	clientRatesAreBounded,
-
-	// Audit, reports and settings
-	radiusTextsWereLogged,
-	groupsWithRequestsAreListed,
-	stoppedWebhooksAreFindings,
-}
+var checks = []check{}
 
 // Find returns the breaks that concern the cluster.
 func Find(c Cluster) []Break {

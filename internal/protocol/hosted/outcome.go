@@ -71,15 +71,12 @@ func (q *Request) noteForm() {
 	q.sentSecret = q.sentForm && (q.Form == nil || slices.ContainsFunc(secretFields, q.Form.Has))
 }
 
-// redirectsForms is false while the next request might reach a node that knows no outcomes.
-func (s *Site) redirectsForms() bool { return s.State.CommandVersion().Has(iam.FormsAreRedirected) }
-
 // redirectAfterForm replaces a page that answers a form with a redirect to it. It keeps the page if an application's
 // request is too long for any redirect. Then only pages.js takes the form out of the history.
 func (s *Site) redirectAfterForm(q *Request, reply *Reply) (*Reply, error) {
 	p := reply.shown
 	needsRedirect := q.sentSecret || (q.sentForm && isShownOnce(p))
-	if p == nil || !needsRedirect || !s.redirectsForms() {
+	if p == nil || !needsRedirect {
 		return reply, nil
 	}
 

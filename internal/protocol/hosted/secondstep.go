@@ -52,7 +52,7 @@ func (s *Site) closeSecondStep(q *Request, user iam.ID) {
 
 // isClosedSecondStep tells whether the request continues a sign-in that is over.
 func (s *Site) isClosedSecondStep(q *Request, user iam.ID) bool {
-	return q.value(fieldPassed) != "" && s.redirectsForms() && !slices.Contains(s.usersAtSecondStep(q), user)
+	return q.value(fieldPassed) != "" && !slices.Contains(s.usersAtSecondStep(q), user)
 }
 
 // leaveSecondStep asks for the password again, unless the user has finished signing in, perhaps in another tab.

@@ -197,7 +197,7 @@ func (s *Service) accessClaims(a authorization, issued iam.Time) (*token.Claims,
 		return nil, nil, err
 	}
 
-	if c.Outsider && iam.IsKeystoneItself(c.ClientID) && s.State.CommandVersion().Has(iam.OutsidersHaveOwnAudience) {
+	if c.Outsider && iam.IsKeystoneItself(c.ClientID) {
 		c.Audience = iam.ToOutsiderAudiences(c.Issuer, c.Audience)
 	}
 

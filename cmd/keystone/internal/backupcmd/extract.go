@@ -177,7 +177,7 @@ func tellExtracted(cmd *cobra.Command, out continuous.Extracted) {
 			formatLocalAndUTC(c.Until), cli.Visible(c.ChainID))
 	}
 	if out.Inexact {
-		fmt.Fprintln(w, "warning: the backup has changes from before the cluster's upgrade to 0.11.0 was finished. They were "+
+		fmt.Fprintln(w, "warning: the backup has changes from before the cluster's upgrade to 0.12.0 was finished. They were "+
 			"applied by today's rules, so their audit entries have new numbers, and the state hash may differ.")
 	}
 	if len(out.OtherWriters) > 0 {

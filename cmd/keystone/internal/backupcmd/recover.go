@@ -155,7 +155,7 @@ func PrintRecovered(cmd *cobra.Command, out backup.Recovered, kept string) error
 	})
 	if asJSON, _ := cmd.Flags().GetBool("json"); err == nil && !asJSON {
 		if out.InexactReplay {
-			fmt.Fprintln(w, "Some changes in the Raft log were from a release before 0.11.0, "+
+			fmt.Fprintln(w, "Some changes in the Raft log were from a release before 0.12.0, "+
 				"and were applied by today's rules. Their audit entries have new numbers.")
 		}
 		printConsequences(cmd, out.Consequences)

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
@@ -173,23 +172,4 @@ func checkProgramGetsNoRedirect(v *visitor) {
 	if _, err := program.WithCookies("keystone-seen=1").SignIn(v.t.Context(), v.name, "wrong"); err == nil {
 		v.t.Error("the Go client takes a refusal for a sign-in")
 	}
-}
-
-// TestFormsDuringUpgrade: the next request may reach a node that knows no outcomes, so the page comes at once.
-func TestFormsDuringUpgrade(t *testing.T) {
-	testcluster.InParallel(t)
-	v := newEntrance(t, func(c *node.Config) { c.HoldCommands = 11 }).newVisitor(t, wayIn{})
-	v.ownPage("/account/api-keys").Submit("name", "Script", "days", "7").
-		Shows(`id="key-secret"`).Shows(`data-reload="/account/api-keys?shown_once=1"`)
-
-	refused := v.opens(sharedStartPage).Submit("username", v.name, "password", "wrong").Shows(`data-reload="/login"`)
-	switchPerson(tickAndLogIn(refused.CopyTab(), v.name))
-	refused.LogIn(v.name).Shows("open for too long")
-
-	// A node of the previous release has checked the password, and has set no cookie for the second step.
-	_, codes := v.addApp()
-	v.catchUp()
-	b := v.loginPage().LogIn(v.name)
-	b.HTTP.Jar.SetCookies(b.At, []*http.Cookie{{Name: "keystone-passed", Path: "/", MaxAge: -1}})
-	b.Submit("code", codes[0]).Shows(accountPage)
 }

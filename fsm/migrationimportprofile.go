@@ -8,7 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// This file has the merge of profiles until iam.SixImportRules; see importpeoplebefore.go.
+// This file has the merge of profiles until iam.SixImportRules; see migrationimportpeople.go.
 
 // maxFieldMarks is twice what a source can name at once. Beyond it, the oldest fields are forgotten.
 const maxFieldMarks = 512

@@ -6,12 +6,11 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// This file has the order in which some writers of users work until iam.OneWayToChange. The next release deletes it,
-// with its calls and with cause.sparedBefore.
+// This file has the order in which some writers of users work in entries from before iam.OneWayToChange.
 
 // checkNamesFirst makes a taken name the first reason for which an update is refused.
 func checkNamesFirst(tx *store.Tx, m Meta, u iam.User) error {
-	if m.Version.Has(iam.OneWayToChange) {
+	if !m.Version.Predates(iam.OneWayToChange) {
 		return nil
 	}
 	return checkNames(tx, u)
@@ -19,7 +18,7 @@ func checkNamesFirst(tx *store.Tx, m Meta, u iam.User) error {
 
 // followRegroupingAfterWrite audits the account's end last, and signs nobody out.
 func followRegroupingAfterWrite(tx *store.Tx, m Meta, old, u iam.User) {
-	if !m.Version.Has(iam.OneWayToChange) {
+	if m.Version.Predates(iam.OneWayToChange) {
 		withdrawApplications(tx, m, old, u)
 		grantedGroups(tx, m, old, u)
 		grantedEnds(tx, m, old, u)
@@ -29,7 +28,7 @@ func followRegroupingAfterWrite(tx *store.Tx, m Meta, old, u iam.User) {
 
 // followImportBeforeWrite withdraws applications before the mailbox.
 func followImportBeforeWrite(tx *store.Tx, m Meta, old, u iam.User, c cause) {
-	if m.Version.Has(iam.OneWayToChange) {
+	if !m.Version.Predates(iam.OneWayToChange) {
 		return
 	}
 
@@ -51,7 +50,7 @@ func followRoleDeletionBeforeWrite(tx *store.Tx, m Meta, old, u iam.User) {
 
 // followFeedAfterKeys comes after the fed passkeys and SSH keys. It calls between before the audit entries.
 func followFeedAfterKeys(tx *store.Tx, m Meta, old, u iam.User, between func()) {
-	if m.Version.Has(iam.OneWayToChange) {
+	if !m.Version.Predates(iam.OneWayToChange) {
 		between()
 		return
 	}
@@ -63,7 +62,7 @@ func followFeedAfterKeys(tx *store.Tx, m Meta, old, u iam.User, between func()) 
 
 // holderOfMailbox knows only one spelling of an international domain until the rule is in force.
 func holderOfMailbox(tx *store.Tx, m Meta, address string) (iam.User, bool) {
-	if !m.Version.Has(iam.OneWayToChange) {
+	if m.Version.Predates(iam.OneWayToChange) {
 		return tx.UserByEmail(address)
 	}
 	return access.UserByMailbox(&tx.Reader, address)

@@ -9,8 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// This file has the rules by which a client loses something until iam.OneWayToChange. The next release deletes it, and
-// calls iam.ClientFields directly.
+// This file has the rules by which a client loses something in entries from before iam.OneWayToChange.
 
 // revokeAfterPartialChange ends no replaced secret, and no token of a removed workload identity.
 func revokeAfterPartialChange(tx *store.Tx, m Meta, old iam.Client, n *iam.Client, c clientCause) (revoked bool) {
@@ -22,21 +21,21 @@ func revokeAfterPartialChange(tx *store.Tx, m Meta, old iam.Client, n *iam.Clien
 }
 
 func narrowClient(m Meta, old, wanted iam.Client) iam.Client {
-	if m.Version.Has(iam.OneWayToChange) {
+	if !m.Version.Predates(iam.OneWayToChange) {
 		return iam.ClientFields.Narrow(old, wanted)
 	}
 	return narrowedClient(old, wanted)
 }
 
 func onlyNarrowsClient(m Meta, old, next iam.Client) bool {
-	if m.Version.Has(iam.OneWayToChange) {
+	if !m.Version.Predates(iam.OneWayToChange) {
 		return iam.ClientFields.Compare(&old, &next).OnlyNarrows()
 	}
 	return clientAllowsNoMore(next, old)
 }
 
 func restrictsClient(m Meta, old, next iam.Client) bool {
-	if m.Version.Has(iam.OneWayToChange) {
+	if !m.Version.Predates(iam.OneWayToChange) {
 		return losesAtSites(old, next)
 	}
 	return clientAllowsLess(old, next) || losesCredential(old, next)

@@ -8,13 +8,13 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// This file and importprofilebefore.go have the merge of users until iam.SixImportRules, in which one mark stands for
+// This file and migrationimportprofile.go have the merge of users until iam.SixImportRules, in which one mark stands for
 // several fields.
 
 // keepsOldMarks tells whether a row is merged the old way. A refused row converts no record: its values may be wrong,
 // and the usual row would then look changed in each field of a part.
 func (b *importing) keepsOldMarks(rec iam.Imported) bool {
-	return !b.m.Version.Has(iam.SixImportRules) || (b.takesRest && hasOldMarks(rec))
+	return b.m.Version.Predates(iam.SixImportRules) || (b.takesRest && hasOldMarks(rec))
 }
 
 // userBefore is user with the old marks.
