@@ -34,16 +34,24 @@ func (s *Server) addCORSHeaders(ctx *fasthttp.RequestCtx) {
 		return
 	}
 
-	answer := &ctx.Response.Header
-
 	// Always set Vary, or a cache could serve one origin's response to another.
-	answer.Add(fasthttp.HeaderVary, fasthttp.HeaderOrigin)
-	origin := string(ctx.Request.Header.Peek(fasthttp.HeaderOrigin))
-	if !s.originAllowed(origin) {
+	ctx.Response.Header.Add(fasthttp.HeaderVary, fasthttp.HeaderOrigin)
+	if s.originAllowed(string(ctx.Request.Header.Peek(fasthttp.HeaderOrigin))) {
+		allowOrigin(ctx)
+	}
+}
+
+// AllowOrigin lets the page that has sent the request read the response, whatever the page's origin.
+func (x *Exchange) AllowOrigin() { allowOrigin(x.HTTP) }
+
+func allowOrigin(ctx *fasthttp.RequestCtx) {
+	origin := ctx.Request.Header.Peek(fasthttp.HeaderOrigin)
+	if len(origin) == 0 {
 		return
 	}
 
-	answer.Set(fasthttp.HeaderAccessControlAllowOrigin, origin)
+	answer := &ctx.Response.Header
+	answer.SetBytesV(fasthttp.HeaderAccessControlAllowOrigin, origin)
 
 	// Pages written for the legacy system send requests with credentials. No API route reads cookies, so this grants them nothing extra.
 	answer.Set(fasthttp.HeaderAccessControlAllowCredentials, "true")
@@ -60,8 +68,6 @@ func (s *Server) appendCORSHeaders(p *Plain) {
 	if isListed || p.AllowsOrigin {
 		p.Headers = appendField(p.Headers, fasthttp.HeaderAccessControlAllowOrigin, p.Origin)
 		p.Headers = append(p.Headers, fasthttp.HeaderAccessControlAllowCredentials+": true\r\n"...)
-	}
-	if isListed {
 		p.Headers = append(p.Headers, fasthttp.HeaderAccessControlExposeHeaders+": "+corsAnswerHeaders+"\r\n"...)
 	}
 }

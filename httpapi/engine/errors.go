@@ -166,6 +166,11 @@ func (x *Exchange) Fail(err error) api.Problem {
 		x.challenge(refusal.Code, code)
 	}
 
+	// A page must learn that its token has expired. An API has no cookie, so no page learns anything about its visitor.
+	if x.api != "" {
+		x.AllowOrigin()
+	}
+
 	p := api.Problem{
 		Code:        string(code),
 		Rule:        string(refusal.Rule),

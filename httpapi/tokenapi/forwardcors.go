@@ -49,13 +49,11 @@ func (a *API) preflight(x *engine.Exchange) error {
 // allowOwnOrigin sets the CORS headers if the request comes from one of the application's own pages. Without them, the
 // page's script could not tell a 401 from a broken network.
 func allowOwnOrigin(x *engine.Exchange, app *iam.Client) (allowed bool) {
-	origin := x.HTTP.Request.Header.Peek(fasthttp.HeaderOrigin)
-	if !isOwnOrigin(app, origin) {
+	if !isOwnOrigin(app, x.HTTP.Request.Header.Peek(fasthttp.HeaderOrigin)) {
 		return false
 	}
 
-	x.HTTP.Response.Header.SetBytesV(fasthttp.HeaderAccessControlAllowOrigin, origin)
-	x.HTTP.Response.Header.Set(fasthttp.HeaderAccessControlAllowCredentials, "true")
+	x.AllowOrigin()
 	return true
 }
 

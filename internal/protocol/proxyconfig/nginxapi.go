@@ -30,15 +30,25 @@ func (w *writer) nginxAPIs(apis []*site) {
 		w.nginxAPILocation(s, "{{path}}/")
 	}
 
+	const toKeystone = `proxy_pass {{nodes}}/api/v1/auth/verify?application=$keystone_api&mode=$keystone_mode{{options}};`
 	w.write(`
 
     # Asks Keystone whether a request may pass. After a refusal, it asks again for the answer to the caller.
-    location ~ ^/_keystone/api/(?<keystone_mode>check|explain)$ {
+    location ~ ^/_keystone/api/(?<keystone_mode>check|explain)(/401)?$ {
         internal;
-        proxy_pass {{nodes}}/api/v1/auth/verify?application=$keystone_api&mode=$keystone_mode{{options}};
+        ` + toKeystone + `
         proxy_method GET;`)
 	w.nginxOriginalRequest("$keystone_method", len(headers))
+	w.write(`
+        # If your http block has add_header lines, repeat them here. Leave out those for CORS, which Keystone sets.`)
 	w.write(nginxAnswerID + `
+        # After a 401, nginx has already copied WWW-Authenticate from the check.
+        location ~ /401$ {
+            internal;
+            ` + toKeystone + `
+            proxy_hide_header WWW-Authenticate;
+            proxy_hide_header X-Request-ID;
+        }
     }`)
 }
 
@@ -48,6 +58,8 @@ func (w *writer) nginxAPILocation(s *site, location string) {
         set $keystone_api {{client}};
         set $keystone_method $request_method;
         auth_request /_keystone/api/check;
-        error_page 401 403 500 = /_keystone/api/explain;`)
+        error_page 401 = /_keystone/api/explain/401;
+        error_page 403 500 = /_keystone/api/explain;
+        # If your http block has add_header lines, repeat them here.`)
 	w.nginxPassToSite(s)
 }
