@@ -35,6 +35,39 @@ func TestVisitorsTakeTheShortPath(t *testing.T) {
 	s.agree("a sign-out", wire(forwarding, "", wikiHost, "X-Forwarded-Uri: /.keystone/logout", cookie), false)
 }
 
+func TestWebsiteRefusesPathsThatLeaveIt(t *testing.T) {
+	s := newShortStack(t, false)
+	cookie := "Cookie: " + siteCookie(s.behindProxy(), wikiPage).String()
+
+	const alone, uri = verifying + "?application=wiki&mode=forward", "X-Forwarded-Uri: "
+	const shared, override = alone + "&server=shared", "X-Original-URL: /trades"
+	for _, caller := range []string{cookie, bearerHeader(s.user)} {
+		for name, c := range map[string]struct {
+			request string
+			status  int
+		}{
+			"a percent sign":      {wire(shared, "", wikiHost, caller, uri+"/20%25cashback"), 200},
+			"a way up":            {wire(alone, "", wikiHost, caller, uri+"/trades/../page"), 403},
+			"an encoded way up":   {wire(alone, "", wikiHost, caller, uri+"/page/%2e%2e;/trades"), 403},
+			"no mode":             {wire(verifying+"?application=wiki", "", wikiHost, caller, uri+"/a/../b"), 403},
+			"two slashes":         {wire(alone, "", wikiHost, caller, uri+"//page"), 200},
+			"two slashes, shared": {wire(shared, "", wikiHost, caller, uri+"//page/trades"), 403},
+			"a header":            {wire(alone, "", wikiHost, caller, uri+"/page", override), 200},
+			"a header, shared":    {wire(shared, "", wikiHost, caller, uri+"/page", override), 403},
+		} {
+			if a := s.open().ask(c.request); a.status != c.status {
+				t.Errorf("%s: %d %s", name, a.status, a.body)
+			}
+			s.agree(name, c.request, c.status == 200)
+		}
+	}
+
+	envoy := wire(verifying+"/page/..;/trades", "", bearerHeader(s.user), "X-Required-Application: wiki", "Keystone-Mode: append")
+	if a := s.open().ask(envoy); a.status != 403 {
+		t.Errorf("Envoy: %d %s", a.status, a.body)
+	}
+}
+
 func TestOnlyProxiesThatReadABodyGetOne(t *testing.T) {
 	s := newShortStack(t, false)
 	s.behindProxy()

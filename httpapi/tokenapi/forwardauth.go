@@ -93,10 +93,7 @@ func (a *API) admitProxied(dst []byte, q *proxyCheck, c *token.Claims) (_ []byte
 		if err := a.applyAccessRules(q, c, app); err != nil {
 			return nil, app, err
 		}
-		if !app.IsAPI() {
-			continue
-		}
-		if err := q.describeCall().Check(app, c.Scope); err != nil {
+		if err := q.checkPath(app, c.Scope); err != nil {
 			return nil, app, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/protocol/gateway"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 	"github.com/keystone-auth/keystone/internal/protocol/signin"
 )
@@ -84,6 +85,24 @@ func (q *proxyCheck) namedApplication() (clientID []byte, count int) {
 		clientID = q.applicationHeaders[0]
 	}
 	return clientID, count + len(q.applicationHeaders)
+}
+
+// checkPath applies an API's routes, and keeps a website's visitor from reaching another client on the same server.
+func (q *proxyCheck) checkPath(app *iam.Client, held []string) error {
+	if app.IsAPI() {
+		return q.describeCall().Check(app, held)
+	}
+
+	// This needs no mode: a visitor who chooses the URI can only cause a refusal.
+	visit := gateway.Visit{
+		URI:          q.uri,
+		HasOverride:  q.overridesPath,
+		SharesServer: string(q.query.Peek("server")) == "shared",
+	}
+	if q.appended != nil {
+		visit.URI = q.appended.URI
+	}
+	return visit.Check()
 }
 
 // headerKiB returns the room that the proxy has for each identity header.

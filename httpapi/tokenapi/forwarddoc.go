@@ -97,6 +97,12 @@ func verifyParameters() []engine.Parameter {
 				"A proxy that sends no query can use the header `Keystone-Header-KiB`.",
 		},
 		{
+			Name:   "server",
+			Schema: text,
+			Text: "Send `shared` if the website's server also runs an API. Keystone then refuses a path that begins " +
+				"with two slashes, and headers such as `X-Original-URL`. It always refuses a path with the segment `..`.",
+		},
+		{
 			Name:   "tokens",
 			Schema: text,
 			Text: "Send `ignore` if the website uses the Authorization header for its own tokens. Keystone then " +

@@ -47,14 +47,34 @@ func isIP(text string) bool {
 
 func (a address) usualPort() string { return map[string]string{"http": "80", "https": "443"}[a.Scheme] }
 
-// isSameServer also knows the spellings of this machine. It can't know other aliases of a host.
+var (
+	// Resolvers read a name such as 127.1 or 0x7f000001 as an IP address, and netip does not.
+	numericName  = regexp.MustCompile(`(^|\.)([0-9]+|0x[0-9a-f]*)$`)
+	loopbackName = regexp.MustCompile(`(^|\.)localhost$|^(localhost\.localdomain|ip6-localhost|ip6-loopback)$`)
+)
+
+// isSameServer knows the spellings of an IP address and of this machine. It can't know other aliases of a host.
 func (a address) isSameServer(b address) bool {
-	return a.Port == b.Port && (a.Name == b.Name || (a.isLoopback() && b.isLoopback()))
+	isSamePort := strings.TrimLeft(a.Port, "0") == strings.TrimLeft(b.Port, "0")
+	first, second := a.machine(), b.machine()
+	return isSamePort && (first == second || first == anyMachine || second == anyMachine)
 }
 
-func (a address) isLoopback() bool {
-	ip, _ := netip.ParseAddr(a.Name)
-	return a.Name == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+const anyMachine = "*"
+
+// machine returns the host in one spelling, or anyMachine if it is an IP address in an unusual form.
+func (a address) machine() string {
+	ip, err := netip.ParseAddr(a.Name)
+	ip = ip.Unmap()
+	switch {
+	case ip.IsLoopback(), ip.IsUnspecified(), loopbackName.MatchString(a.Name):
+		return "localhost"
+	case err == nil:
+		return ip.String()
+	case numericName.MatchString(a.Name):
+		return anyMachine
+	}
+	return a.Name
 }
 
 // TLS tells whether the scheme is https.

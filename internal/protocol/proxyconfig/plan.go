@@ -51,6 +51,7 @@ type site struct {
 	Origins  []string // of the client's other hosts, whose pages may call this one
 
 	OwnTokens bool // the Authorization header is for the website, so Keystone ignores it
+	BesideAPI bool // the upstream also runs another client's API
 }
 
 // NodesTLS tells whether the nodes are reached over TLS.

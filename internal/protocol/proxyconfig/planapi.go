@@ -82,22 +82,3 @@ func (p *plan) addAPI(c *iam.Client, texts []string, httpPort int) error {
 	}
 	return nil
 }
-
-// checkSharedServers refuses an API that shares its server with a client above or below its path. The proxy checks
-// /TRADES or /trades;x by the rules of the client at /, but Express or Spring serves it as /trades.
-func (p *plan) checkSharedServers() error {
-	for _, h := range p.Hosts {
-		for _, inner := range h.Sites {
-			for _, outer := range h.Sites {
-				isNested := strings.HasPrefix(inner.Path, outer.Path+"/") && inner.ClientID != outer.ClientID
-				if isNested && inner.Upstream.isSameServer(outer.Upstream) && (inner.API || outer.API) {
-					return iam.Invalid("upstream", "is the same for the clients %q and %q, so callers of %q could "+
-						"bypass the rules of %s by spelling that path differently. "+
-						"Give each client its own server, or protect the whole server with one client",
-						outer.ClientID, inner.ClientID, outer.ClientID, inner.Path)
-				}
-			}
-		}
-	}
-	return nil
-}

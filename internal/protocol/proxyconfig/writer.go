@@ -56,6 +56,9 @@ func (w *writer) setSite(s *site) {
 	if s.OwnTokens {
 		options += "&tokens=ignore"
 	}
+	if s.BesideAPI && !s.API {
+		options += "&server=shared"
+	}
 	w.set("options", options)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
@@ -23,18 +24,18 @@ func (s *stage) createClient(text string) api.Client {
 func (s *stage) callerOfAPIs() string {
 	s.createClient(`{"client_id":"trades","name":"Trades","protocol":"api","audiences":["https://trades.example"],
 		"claims":{"limit":{"from":"attributes.limit"}},"open_paths":["/trades/health"],
-		"routes":["GET /trades=read:profile","POST /trades=write:users","* /trades/admin=write:users"]}`)
+		"routes":["GET /trades=read:profile","POST /trades=write:users","* /trades/admin=write:users","OPTIONS /trades"]}`)
 	s.createClient(`{"client_id":"quotes","name":"Quotes","protocol":"api","audiences":["https://quotes.example"]}`)
 	job := s.createClient(`{"client_id":"job","name":"Job","scopes":["read:profile"],"audiences":["https://trades.example"]}`)
-	s.WaitAgreed()
+	s.createWebsite("shop", s.backend+"/shop")
 
 	server := testcluster.FreeAddress(s.t) // APIs below a website can't share its server
 	_, port, _ := net.SplitHostPort(server)
 	startProgram(s.t, server, "python3", "testdata/app.py", port)
 
 	s.startProxy(s.generate(api.ProxyOptions{
-		Clients:   []string{"app", "trades=" + s.app + "/trades", "quotes=" + s.app + "/quotes"},
-		Upstreams: []string{"trades=" + server, "quotes=" + server},
+		Clients:   []string{"app", "shop", "trades=" + s.app + "/trades", "quotes=" + s.app + "/quotes"},
+		Upstreams: []string{"trades=" + server, "quotes=" + server, "shop=" + server},
 	}))
 
 	var tokens api.TokenResponse
@@ -44,7 +45,7 @@ func (s *stage) callerOfAPIs() string {
 	return "Bearer " + tokens.AccessToken
 }
 
-// TestAPIs has two APIs and a website on one host.
+// TestAPIs has two APIs and a website on one host. A second website, on another host, shares the server of the APIs.
 func TestAPIs(t *testing.T) {
 	forEachProxy(t, func(t *testing.T, proxy string) {
 		s := newStage(t, proxy, func(*stage, *node.Config) {})
@@ -56,6 +57,8 @@ func TestAPIs(t *testing.T) {
 
 		routesDecide(t, s, call)
 		requestsHaveIDs(t, s, call)
+		websiteStaysInItsPath(t, s)
+		t.Run("a page reads refusals", func(t *testing.T) { pageReadsRefusals(t, s, token) })
 
 		for _, name := range []string{"X-Auth-Claims", "X-Auth-Claim-Limit", "X-Auth-Claim-New", "X_Auth_Claim_Limit"} {
 			for _, line := range []string{"GET /trades", "GET /trades/health"} {
@@ -113,6 +116,11 @@ func routesDecide(t *testing.T, s *stage, call func(string, ...string) answer) {
 	if a := browser.get(s.app + "/trades/health"); a.told == nil || strings.Contains(a.body, "HTTP_X_AUTH") {
 		t.Errorf("the open path: %v", a)
 	}
+
+	a := browser.get(s.app+"/trades/health", "Connection", "Upgrade", "Upgrade", "websocket")
+	if a.told["HTTP_UPGRADE"] != "websocket" {
+		t.Errorf("a WebSocket at the open path: %v", a)
+	}
 }
 
 func requestsHaveIDs(t *testing.T, s *stage, call func(string, ...string) answer) {
@@ -135,4 +143,38 @@ func requestsHaveIDs(t *testing.T, s *stage, call func(string, ...string) answer
 	}
 
 	testwait.Poll(t, "the proxy's log lacks an ID", func() error { return s.findInLog(acceptedID, refusedIDs[0]) })
+}
+
+// pageReadsRefusals calls from another origin, which is not in ALLOWED_ORIGINS and which the API does not list.
+func pageReadsRefusals(t *testing.T, s *stage, token string) {
+	b := testbrowser.NewChromium(t, "--host-resolver-rules=MAP *.example.com 127.0.0.1, MAP * ~NOTFOUND",
+		"--no-proxy-server", "--ignore-certificate-errors", "--disable-sync", "--disable-quic", "--no-first-run")
+	b.Open(s.backend + "/health")
+
+	const script = `const [url, method, token, credentials] = arguments
+		return fetch(url, {method, credentials, headers: token ? {Authorization: token} : {}}).then(async (r) => {
+			const hasID = r.headers.get("X-Request-ID") === (await r.json()).request_id
+			return r.ok ? "passes" : [r.status, hasID, r.headers.get("WWW-Authenticate")].join(" ")
+		}, String)`
+	const realm = ` true Bearer realm="trades"`
+	for _, c := range []struct{ method, token, want string }{
+		{"GET", token, "passes"},
+		{"GET", "", "401" + realm},
+		{"GET", "Bearer a.b.c", "401" + realm + `, error="invalid_token"`},
+		{"POST", token, "403" + realm + `, error="insufficient_scope", scope="write:users"`},
+		{"DELETE", token, "403" + realm},
+	} {
+		for _, credentials := range []string{"omit", "include"} {
+			var got string
+			if b.Run(script, &got, s.app+"/trades", c.method, c.token, credentials); got != c.want {
+				t.Errorf("%s with %.12q, credentials %s: %s, want %s", c.method, c.token, credentials, got, c.want)
+			}
+		}
+	}
+
+	var got string
+	b.Run(script, &got, s.app+"/page", "GET", "", "include")
+	if !strings.HasPrefix(got, "401 true Bearer") {
+		t.Errorf("a website's refusal of its own page: %s", got)
+	}
 }

@@ -28,7 +28,8 @@ the URI https://wiki.example.com/.keystone/callback protects wiki.example.com. O
 
 For an API, the proxy is a gateway that asks Keystone about each request. Callers reach a single API at the host that
 --upstream names. Give each of several APIs its address with --client ID=HOST/PATH. The default is the API's audience.
-A change of routes needs no new configuration.
+A change of routes needs no new configuration. An API can share its upstream with another client only if their paths lie
+side by side, such as /trades and /wiki.
 
 If all websites are in a domain of Keystone's root certificate, the proxy serves only the websites, and uses the files
 that "keystone authority issue" writes. It expects them in /etc/PROXY/tls, or in the folder of --certificates.

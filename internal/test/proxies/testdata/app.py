@@ -15,6 +15,8 @@ def application(environ, start_response):
         headers += [("Cache-Control", "private, max-age=3600"), ("Set-Cookie", f"own={told['HTTP_X_AUTH_USERNAME']}; Path=/; Max-Age=3600")]
     if "HTTP_ORIGIN" in environ:
         headers += [("Access-Control-Allow-Origin", environ["HTTP_ORIGIN"]), ("Access-Control-Allow-Credentials", "true")]
+    if "HTTP_ACCESS_CONTROL_REQUEST_METHOD" in environ:
+        headers += [("Access-Control-Allow-Methods", "DELETE"), ("Access-Control-Allow-Headers", "Authorization")]
     start_response("200 OK", headers)
     return [json.dumps(told).encode()]
 
