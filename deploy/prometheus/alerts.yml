@@ -184,7 +184,10 @@ groups:
           summary: "No node has a backup schedule or a continuous backup."
           description: Set KEYSTONE_BACKUP_DIR or KEYSTONE_CONTINUOUS_BACKUP. Remove this alert if you make backups in another way.
       - alert: KeystoneMailFails
-        expr: increase(keystone_mail_failed_total[30m]) > 0
+        # An email can wait for days before it counts as failed. The offset spares a node that has only just started.
+        expr: >-
+          increase(keystone_mail_failed_total[30m]) > 0
+          or (min_over_time(keystone_mail_server_failing[10m]) > 0 and keystone_mail_server_failing offset 10m)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not send emails."

@@ -63,3 +63,21 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: 'ALERTS{alertname="KeystoneSlowTokenChecks", alertstate="firing", instance="a", job="keystone", severity="warning"}', value: 1}
+
+  - name: emails wait for the mail server or are given up, and a short failure is ignored
+    interval: 1m
+    input_series:
+      - {series: 'keystone_mail_server_failing{job="keystone", instance="refused"}', values: 0x4 1x15}
+      - {series: 'keystone_mail_failed_total{job="keystone", instance="refused"}', values: 0x20}
+      - {series: 'keystone_mail_failed_total{job="keystone", instance="lost"}', values: 0x18 1 1}
+      - {series: 'keystone_mail_server_failing{job="keystone", instance="both"}', values: 1x20}
+      - {series: 'keystone_mail_failed_total{job="keystone", instance="both"}', values: 0x18 1 1}
+      - {series: 'keystone_mail_server_failing{job="keystone", instance="short"}', values: 0x15 1x4}
+      - {series: 'keystone_mail_server_failing{job="keystone", instance="new"}', values: _x18 1 1 1}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="KeystoneMailFails", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{instance="refused"}', value: 1}
+          - {labels: '{instance="lost"}', value: 1}
+          - {labels: '{instance="both"}', value: 1}

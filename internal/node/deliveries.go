@@ -23,11 +23,19 @@ func (n *Node) deliveryMetrics() []prometheus.Collector {
 	return []prometheus.Collector{
 		counter("keystone_mail_sent_total", "Emails that the mail server accepted.", n.mailer.Sent.Load),
 		counter("keystone_mail_failed_total", "Emails that still failed at the final attempt, or were dropped from a full queue.", n.mailer.Failed.Load),
+		gauge("keystone_mail_server_failing", "1 while emails wait on this node because the mail server is unreachable or refuses Keystone.", n.failingMailServer),
 		counter("keystone_sms_sent_total", "Text messages that the webhook at KEYSTONE_SMS_URL accepted.", n.texts.Sent.Load),
 		counter("keystone_sms_failed_total", "Text messages that could not be sent.", n.texts.Failed.Load),
 		gauge("keystone_webhooks_failing", "Webhooks and Shared Signals receivers to which the last delivery failed.", n.failingStreams),
 		gauge("keystone_backup_interval_seconds", "Time between scheduled backups. 0 if this node has no schedule.", func() float64 { return n.backupInterval().Seconds() }),
 	}
+}
+
+func (n *Node) failingMailServer() float64 {
+	if n.mailer.ServerFails() {
+		return 1
+	}
+	return 0
 }
 
 // failingStreams reads the replicated state, so the figure survives restarts and elections.

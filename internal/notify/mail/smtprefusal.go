@@ -41,40 +41,54 @@ func atStep(step smtpStep, err error) error {
 var (
 	// enhancedStatus matches the status code of RFC 3463.
 	enhancedStatus = regexp.MustCompile(`^[45]\.\d{1,3}\.\d{1,3}\b`)
-	// wordsAboutClient outweigh those of a finalReason, as in "Sender address rejected: User unknown".
+	// wordsAboutClient outweigh those of an emailReason, as in "Sender address rejected: User unknown".
 	wordsAboutClient = regexp.MustCompile(`(?i)\b(relay|auth|sender)`)
+	// quotedAddress is no word of the server's, although it may be author@ or mailbox@.
+	quotedAddress = regexp.MustCompile(`[^\s<\[]*@\S*`)
 )
 
-// finalReason is how servers say that they will never accept this one email.
-type finalReason struct {
-	statuses []string
+// unknownAtExchange needs both the status and the words. Exchange also has 5.4.1 for a client that may not relay, and
+// Postfix has these words, with 5.7.1, for a client that has not signed in.
+const unknownAtExchange = `^5\.4\.1\b.*\brecipient address(es)? rejected`
+
+// emailReason is how servers say that the fault lies with this one email.
+type emailReason struct {
+	statuses []string       // without the class, which only says whether the refusal is permanent
 	words    *regexp.Regexp // for servers with no status codes, or vague ones
 }
 
-var finalReasons = map[smtpStep]finalReason{
+var emailReasons = map[smtpStep]emailReason{
 	stepRecipient: {
-		[]string{"5.1.1", "5.1.2", "5.1.3", "5.1.4", "5.1.6", "5.1.10", "5.2.1", "5.2.2", "5.6.7"},
-		regexp.MustCompile(`(?i)\b(no such|mailbox|user unknown|not exist|unroute?able|malformed|syntax|` +
-			`(unknown|invalid|bad) (user|recipient|address))`),
+		[]string{"1.1", "1.2", "1.3", "1.4", "1.6", "1.10", "2.1", "2.2", "6.7"},
+		regexp.MustCompile(`(?i)\b(no such|mailbox|not exist|unroute?able|malformed|syntax|` +
+			`(user|recipient) (unknown|not found)|(unknown|invalid|bad) (user|recipient|address))|` + unknownAtExchange),
 	},
 	stepContent: {
-		[]string{"5.1.1", "5.2.3", "5.3.4", "5.6.0", "5.6.1", "5.6.3", "5.6.7"},
-		regexp.MustCompile(`(?i)\b(spam|virus|too (large|big))\b`),
+		[]string{"1.1", "1.10", "2.3", "3.4", "6.0", "6.1", "6.3", "6.7"},
+		regexp.MustCompile(`(?i)\b(spam|virus|too (large|big))\b|` + unknownAtExchange),
 	},
 }
 
 func (r stepRefusal) status() string { return enhancedStatus.FindString(r.reply.Msg) }
 
-// isFinal needs a known reason. The step alone says little, because many servers put off refusing a client until it
-// names a recipient, and refusing a sender until they have read the email.
-func (r stepRefusal) isFinal() bool {
-	if r.reply.Code < 500 {
-		return false
-	}
+// isAboutEmail needs a known reason. The step alone says little, because many servers put off refusing a client until
+// it names a recipient, and refusing a sender until they have read the email.
+func (r stepRefusal) isAboutEmail() bool {
+	reason := emailReasons[r.step]
+	words := quotedAddress.ReplaceAllString(r.reply.Msg, "")
+	saysSo := reason.words.MatchString(words) && !wordsAboutClient.MatchString(words)
 
-	reason := finalReasons[r.step]
-	saysSo := reason.words.MatchString(r.reply.Msg) && !wordsAboutClient.MatchString(r.reply.Msg)
-	return saysSo || slices.Contains(reason.statuses, r.status())
+	_, status, _ := strings.Cut(r.status(), ".")
+	isMailboxBusy := r.step == stepRecipient && r.status() == "4.2.0" // as with greylisting
+	return saysSo || isMailboxBusy || slices.Contains(reason.statuses, status)
+}
+
+func (r stepRefusal) isFinal() bool { return r.reply.Code >= 500 && r.isAboutEmail() }
+
+// blamesServer tells whether any other email would probably have failed too.
+func blamesServer(err error) bool {
+	r, isOfStep := errors.AsType[stepRefusal](err)
+	return !isOfStep || !r.isAboutEmail()
 }
 
 // refusesSession tells whether the server has refused Keystone for good, before it knew of any email.

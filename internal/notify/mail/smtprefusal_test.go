@@ -25,36 +25,57 @@ func refusing(command, reply string, isBroken *atomic.Bool) func(*mailServer) {
 }
 
 func TestOnlyARefusedRecipientOrEmailIsFinal(t *testing.T) {
+	const (
+		serverFails = iota // the email waits, and the operator is alerted
+		putOff             // the email waits
+		givenUp
+	)
+
 	for _, c := range []struct {
 		command, reply string
-		isFinal        bool
+		want           int
 	}{
-		{"MAIL", "530 Authentication required", false},
-		{"MAIL", "550 5.1.8 no such domain", false},
-		{"RCPT", "530 5.7.0 Authentication required", false},
-		{"RCPT", "554 5.7.1 <alice@example.org>: Relay access denied", false},
-		{"RCPT", "550 relay not permitted", false},
-		{"RCPT", "504 5.5.2 need fully-qualified hostname", false},
-		{"RCPT", "450 4.2.0 <alice@example.org>: come back later", false},
-		{"DATA", "550 5.4.5 daily limit exceeded", false},
-		{".", "554 5.2.252 may not send as this sender", false},
-		{".", "550 5.7.60 may not send as this sender", false},
-		{".", "550 5.7.1 Client does not have permissions to send as this sender", false},
-		{".", "554 Message rejected: Email address is not verified", false},
-		{".", "554 5.2.0 STOREDRV.Submission.Exception:SendAsDeniedException", false},
-		{".", "554 5.2.2 mailbox full", false}, // that of the sender
-		{"RCPT", "553 sorry, that domain isn't in my list of allowed rcpthosts (#5.7.1)", false},
-		{"RCPT", "550 Access denied - Invalid HELO name", false},
-		{"RCPT", "550 5.4.1 Relay Access Denied", false},
-		{"RCPT", "550 5.1.0 Sender address rejected: User unknown", false},
+		{"MAIL", "421 4.3.2 Service not available", serverFails},
+		{"MAIL", "530 Authentication required", serverFails},
+		{"MAIL", "550 5.1.8 no such domain", serverFails},
+		{"RCPT", "530 5.7.0 Authentication required", serverFails},
+		{"RCPT", "554 5.7.1 <alice@example.org>: Relay access denied", serverFails},
+		{"RCPT", "550 relay not permitted", serverFails},
+		{"RCPT", "504 5.5.2 need fully-qualified hostname", serverFails},
+		{"DATA", "550 5.4.5 daily limit exceeded", serverFails},
+		{".", "554 5.2.252 may not send as this sender", serverFails},
+		{".", "550 5.7.60 may not send as this sender", serverFails},
+		{".", "550 5.7.1 Client does not have permissions to send as this sender", serverFails},
+		{".", "554 Message rejected: Email address is not verified", serverFails},
+		{".", "554 5.2.0 STOREDRV.Submission.Exception:SendAsDeniedException", serverFails},
+		{".", "554 5.2.2 mailbox full", serverFails}, // that of the sender
+		{"RCPT", "553 sorry, that domain isn't in my list of allowed rcpthosts (#5.7.1)", serverFails},
+		{"RCPT", "550 Access denied - Invalid HELO name", serverFails},
+		{"RCPT", "550 5.4.1 Relay Access Denied", serverFails},
+		{"RCPT", "550 5.1.0 Sender address rejected: User unknown", serverFails},
+		{"RCPT", "454 4.7.1 <alice@example.org>: Relay access denied", serverFails},
+		{"RCPT", "550 5.4.1 <alice@example.org>: Recipient address rejected: Relay access denied", serverFails},
+		{"RCPT", "550 5.4.1 No answer from host", serverFails},
+		{"RCPT", "554 5.7.1 <alice@example.org>: Recipient address rejected: Access denied", serverFails},
+		{"RCPT", "554 5.7.1 <mailbox@example.org>: Recipient address rejected: Access denied", serverFails},
+		{"RCPT", "550 5.7.606 Access denied, banned sending IP", serverFails},
 
-		{"RCPT", "550 no such mailbox", true},
-		{"RCPT", "550 5.1.1 User unknown in relay recipient table", true},
-		{"RCPT", "550 Unrouteable address", true},
-		{"RCPT", "552 5.2.2 over quota", true},
-		{"RCPT", "501 5.1.3 bad address", true},
-		{".", "554 5.7.1 spam", true},
-		{".", "552 5.3.4 too large", true},
+		{"RCPT", "450 4.2.0 <alice@example.org>: come back later", putOff},
+		{"RCPT", "450 4.1.2 <alice@example.org>: Recipient address rejected: Domain not found", putOff},
+		{"RCPT", "452 4.2.2 over quota", putOff},
+
+		{"RCPT", "550 5.4.1 Recipient address rejected: Access denied. AS(201806281) [mx.example.org]", givenUp},
+		{"RCPT", "550 5.4.1 [author@relay.example]: Recipient address rejected: Access denied", givenUp},
+		{".", "550 5.4.1 All recipient addresses rejected : Access denied", givenUp},
+		{"RCPT", "550 5.1.10 RESOLVER.ADR.RecipientNotFound", givenUp},
+		{"RCPT", "550 <sender@example.org>: Recipient not found", givenUp},
+		{"RCPT", "550 no such mailbox", givenUp},
+		{"RCPT", "550 5.1.1 User unknown in relay recipient table", givenUp},
+		{"RCPT", "550 Unrouteable address", givenUp},
+		{"RCPT", "552 5.2.2 over quota", givenUp},
+		{"RCPT", "501 5.1.3 bad address", givenUp},
+		{".", "554 5.7.1 spam", givenUp},
+		{".", "552 5.3.4 too large", givenUp},
 	} {
 		t.Run(c.command+" "+c.reply, func(t *testing.T) {
 			var isBroken atomic.Bool
@@ -63,9 +84,9 @@ func TestOnlyARefusedRecipientOrEmailIsFinal(t *testing.T) {
 			m := o.start(server.sender())
 			o.notify()
 
-			if c.isFinal {
+			if c.want == givenUp {
 				testwait.Poll(t, "the notice is not given up", o.counts(0, 1))
-				if trouble := m.Trouble(); trouble != "" {
+				if trouble := m.Trouble(); trouble != "" || m.ServerFails() {
 					t.Errorf("the server is blamed: %s", trouble)
 				}
 				return
@@ -78,13 +99,24 @@ func TestOnlyARefusedRecipientOrEmailIsFinal(t *testing.T) {
 				return nil
 			})
 
+			if got := m.ServerFails(); got != (c.want == serverFails) {
+				t.Errorf("the server fails: %t", got)
+			}
+
 			isBroken.Store(false)
 			testwait.Poll(t, "the notice does not arrive", o.counts(1, 0))
-			if trouble := m.Trouble(); trouble != "" {
+			if trouble := m.Trouble(); trouble != "" || m.ServerFails() {
 				t.Errorf("the trouble stays: %s", trouble)
 			}
 		})
 	}
+}
+
+func TestUnreachableServerFails(t *testing.T) {
+	o := newOffice(t)
+	m := o.start(away{})
+	o.notify()
+	testwait.Until(t, "the server counts as failing", m.ServerFails)
 }
 
 func TestRefusedSessionIsNotTriedForEveryEmail(t *testing.T) {

@@ -35,11 +35,26 @@ func (m *Mailer) isResting() bool {
 	return last != nil && refusesSession(last.cause) && time.Since(last.at) < m.rest
 }
 
-// Trouble says why emails wait on this node. It returns "" if none does, or if the last attempt has succeeded.
-func (m *Mailer) Trouble() string {
+// whyWaiting returns nil if no email waits on this node, or if the last attempt has succeeded.
+func (m *Mailer) whyWaiting() error {
 	last := m.lastFailure.Load()
 	if last == nil || m.waiting.Load() == 0 {
+		return nil
+	}
+	return last.cause
+}
+
+// Trouble says why emails wait on this node, or returns "".
+func (m *Mailer) Trouble() string {
+	cause := m.whyWaiting()
+	if cause == nil {
 		return ""
 	}
-	return describeFailure(last.cause)
+	return describeFailure(cause)
+}
+
+// ServerFails tells whether emails wait because of the server or Keystone's settings, and not because of one mailbox.
+func (m *Mailer) ServerFails() bool {
+	cause := m.whyWaiting()
+	return cause != nil && blamesServer(cause)
 }
