@@ -138,7 +138,8 @@ type ProviderSettings struct {
 	// Whether the sign-in page has a button for this provider. By default, a provider with domains has none.
 	Button Patch[bool] `json:"button,omitzero"`
 	// Whether Keystone asks for refresh tokens, and redeems them every hour to learn who has left. If the field is null,
-	// it does so for Microsoft and Google.
+	// it does so for Microsoft, Google and a new provider of the kind "oidc" or "gitlab". An existing one of these two
+	// kinds keeps its value.
 	Recheck Patch[*bool] `json:"recheck,omitzero"`
 	// How long sessions, and sign-ins that are not at the provider, work after the provider last confirmed a person
 	// whose account it owns. If the field is null, the limit is 12 hours.

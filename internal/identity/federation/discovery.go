@@ -27,6 +27,7 @@ type endpoints struct {
 	provider    *oidc.Provider // nil for GitHub
 	groupsScope bool           // the provider has a scope named groups
 	offline     bool           // it has the scope offline_access
+	isKeycloak  bool
 	read        iam.Time
 	until       iam.Time // when the provider is asked again
 }
@@ -137,6 +138,7 @@ func (s *Service) discover(ctx context.Context, p iam.Provider) (*endpoints, err
 		until:       s.Now().Add(keep),
 		groupsScope: slices.Contains(m.Scopes, iam.ScopeGroups),
 		offline:     slices.Contains(m.Scopes, oidc.ScopeOfflineAccess),
+		isKeycloak:  strings.HasSuffix(m.Authorization, "/protocol/openid-connect/auth"),
 		oauth:       oauth2.Endpoint{AuthURL: m.Authorization, TokenURL: m.Token, AuthStyle: style},
 		provider:    config.NewProvider(oidc.ClientContext(ctx, s.documentClient())),
 	}, nil

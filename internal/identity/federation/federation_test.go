@@ -40,13 +40,16 @@ type upstream struct {
 	says   jwt.MapClaims
 	about  string     // whom the userinfo endpoint speaks of
 	asked  url.Values // the token request
+	// scopes and signInPath are for the discovery document.
+	scopes     []string
+	signInPath string
 	// instead answers for some paths, unless the query is "usual".
 	instead map[string]http.Handler
 }
 
 func newUpstream(t *testing.T) *upstream {
 	t.Helper()
-	u := &upstream{key: newKey(t), kid: "1"}
+	u := &upstream{key: newKey(t), kid: "1", scopes: []string{"openid", "offline_access"}, signInPath: "/authorize"}
 	mux := http.NewServeMux()
 	reply := func(path string, body func() any) {
 		mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
@@ -62,7 +65,8 @@ func newUpstream(t *testing.T) *upstream {
 	reply("/.well-known/openid-configuration", func() any {
 		return map[string]any{
 			"issuer":                                u.URL,
-			"authorization_endpoint":                u.URL + "/authorize",
+			"authorization_endpoint":                u.URL + u.signInPath,
+			"scopes_supported":                      u.scopes,
 			"token_endpoint":                        u.URL + "/token",
 			"jwks_uri":                              u.URL + "/keys",
 			"userinfo_endpoint":                     u.URL + "/userinfo",

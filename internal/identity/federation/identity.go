@@ -40,6 +40,8 @@ type Identity struct {
 	Multiple bool // the provider has checked more than one factor
 	// SealedToken is for iam.ProviderToken, or nil.
 	SealedToken []byte `cbor:"-"`
+	// SecondTripHelps says that the trip has brought no refresh token, but that one with Trip.Second could.
+	SecondTripHelps bool `cbor:"-"`
 	// SAML is the login at a SAML identity provider. If it is zero, the provider cannot end this sign-in.
 	SAML iam.SAMLLogin
 }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/store"
 )
 
 // Recheck is what has become of one refresh token.
@@ -52,14 +51,11 @@ const entraTokenAge = 24 * time.Hour
 // provider may end all of the person's tokens if one is redeemed twice. So once the token is sent, Recheck waits for its
 // successor even if ctx ends.
 func (s *Service) Recheck(ctx context.Context, p iam.Provider, subject string, token iam.ProviderToken) Recheck {
-	key, err := s.Keys.Key(ctx, iam.DataKeyProviders)
+	old, opens, err := s.openGrant(ctx, p, subject, token)
 	if err != nil {
 		return Recheck{Problem: err}
 	}
-
-	var old grant
-	plain, err := key.Open(grantLabel(p, subject), token.Sealed)
-	if err != nil || store.Decode(plain, &old) != nil {
+	if !opens {
 		return Recheck{Useless: true}
 	}
 
@@ -80,7 +76,7 @@ func (s *Service) Recheck(ctx context.Context, p iam.Provider, subject string, t
 		return result
 	}
 
-	result.Successor, err = s.sealGrant(lasting, p, subject, grant{Token: answer.RefreshToken, Scope: old.Scope})
+	result.Successor, err = s.sealGrant(lasting, p, subject, grantOf(answer, old.Scope))
 	if err != nil {
 		return Recheck{Problem: err}
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"strings"
 	"testing"
 
@@ -47,33 +46,6 @@ func (u *upstream) signInOffline(t *testing.T, p iam.Provider, subject, fields s
 		t.Fatal(err)
 	}
 	return i
-}
-
-func TestRequestForARefreshToken(t *testing.T) {
-	u := newUpstream(t)
-	offline := federation.Trip{Offline: true}
-	for _, c := range []struct {
-		kind iam.ProviderKind
-		trip federation.Trip
-		want string // whether the scope is there, access_type, and prompt
-	}{
-		{iam.ProviderOIDC, federation.Trip{}, "false||"},
-		{iam.ProviderOIDC, offline, "true||"},
-		{iam.ProviderOIDC, federation.Trip{Offline: true, Fresh: true, Consent: true}, "true||login consent"},
-		{iam.ProviderMicrosoft, offline, "true||"},
-		{iam.ProviderGitLab, offline, "false||"},
-		{iam.ProviderGoogle, offline, "false|offline|"},
-		{iam.ProviderGoogle, federation.Trip{Offline: true, Consent: true}, "false|offline|consent"},
-	} {
-		to, err := u.Depart(t.Context(), u.provider(c.kind), c.trip, callback, "state")
-		at, _ := url.Parse(to.Address)
-		q := at.Query()
-
-		hasScope := strings.Contains(q.Get("scope"), "offline_access")
-		if got := fmt.Sprintf("%t|%s|%s", hasScope, q.Get("access_type"), q.Get("prompt")); err != nil || got != c.want {
-			t.Errorf("%s with %+v: %s, %v; want %s", c.kind, c.trip, got, err, c.want)
-		}
-	}
 }
 
 func TestOnlyLastingTokensAreKept(t *testing.T) {

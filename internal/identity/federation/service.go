@@ -53,9 +53,11 @@ type Trip struct {
 	// Hint is the email address that the person has entered, for the provider's page. It is not needed on the way back.
 	Hint string `cbor:"-"`
 
-	// Offline asks for a refresh token. Consent also asks for a consent screen; see NeedsConsent.
+	// Offline says that Keystone wants a refresh token.
 	Offline bool `cbor:"315,keyasint,omitempty"`
-	Consent bool `cbor:"316,keyasint,omitempty"`
+	// Second says that the person has just signed in on another trip, which brought no refresh token. Fresh, Began and
+	// Computer are those of that trip.
+	Second bool `cbor:"316,keyasint,omitempty"`
 }
 
 // NewTrip begins a login at a provider.
@@ -67,6 +69,13 @@ func (s *Service) NewTrip(fresh bool, on Computer) Trip {
 		Began:    s.Now(),
 		Computer: on,
 	}
+}
+
+// Again returns the trip with new secrets, so that the browser can make it once more.
+func (t Trip) Again() Trip {
+	t.Verifier = oauth2.GenerateVerifier()
+	t.Nonce = oauth2.GenerateVerifier()
+	return t
 }
 
 // Answer is what a browser brings back from a provider (RFC 6749 §4.1.2).
@@ -131,6 +140,13 @@ func (s *Service) location(ctx context.Context, p iam.Provider, t Trip, callback
 	if err != nil {
 		return "", err
 	}
+
+	// Nobody should enter their password twice. checkFreshness still refuses a sign-in from before the first trip.
+	if t.Second && e.isKeycloak {
+		t.Fresh = false
+		t.Computer = PrivateComputer
+	}
+
 	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(t.Verifier)}
 	if p.Kind != iam.ProviderGitHub {
 		options = append(options, oidc.Nonce(t.Nonce))
@@ -144,7 +160,7 @@ func (s *Service) location(ctx context.Context, p iam.Provider, t Trip, callback
 
 	config, extra := e.config(p, "", callback), parameters(p, t.Fresh)
 	if t.Offline {
-		askForRefreshToken(p, t, config, extra)
+		e.askForRefreshToken(p, t, config, extra)
 	}
 	for name, value := range extra {
 		options = append(options, oauth2.SetAuthURLParam(name, value))
@@ -198,7 +214,7 @@ func (s *Service) Identify(ctx context.Context, p iam.Provider, t Trip, callback
 	if !e.matchesIssuer(a.Issuer) {
 		return Identity{}, errors.New("the response did not come from this provider: its iss does not match (RFC 9207)")
 	}
-	if t.isScopeRefusal(p, a.Error) {
+	if e.refusesOfflineScope(p, t, a.Error) {
 		return Identity{}, fmt.Errorf("%w: %s", ErrOfflineRefused, a.Error)
 	}
 	if a.Error != "" || a.Code == "" {
@@ -216,7 +232,7 @@ func (s *Service) Identify(ctx context.Context, p iam.Provider, t Trip, callback
 	s.noteExchange(p, err)
 
 	refusal, answered := errors.AsType[*oauth2.RetrieveError](err)
-	if answered && !rejectsClient(refusal) && t.isScopeRefusal(p, refusal.ErrorCode) {
+	if answered && !rejectsClient(refusal) && e.refusesOfflineScope(p, t, refusal.ErrorCode) {
 		return Identity{}, fmt.Errorf("%w: %s", ErrOfflineRefused, refusal.ErrorCode)
 	}
 	if err != nil {
@@ -231,7 +247,13 @@ func (s *Service) Identify(ctx context.Context, p iam.Provider, t Trip, callback
 		return i, err
 	}
 
-	i.SealedToken, err = s.sealFirstToken(ctx, p, t, config.Scopes, i.Subject, token)
+	asked := config.Scopes
+	if e.asksForOfflineScope(p, t) {
+		asked = append(asked, oidc.ScopeOfflineAccess)
+	}
+
+	i.SealedToken, err = s.sealFirstToken(ctx, p, t, asked, i.Subject, token)
+	i.SecondTripHelps = i.SealedToken == nil && e.secondTripHelps(p, t)
 	return i, err
 }
 

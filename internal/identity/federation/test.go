@@ -98,6 +98,10 @@ func (s *Service) testEndpoints(ctx context.Context, r *Report, p iam.Provider, 
 		}
 
 		r.Add("keys", fmt.Sprintf("%d published", len(set.Keys)), err)
+
+		if p.Rechecks() && hasOfflineScope(p) && !e.offline {
+			r.Add("offline_access", "is not among the provider's scopes, so Keystone can't ask it who has left", nil)
+		}
 	}
 
 	r.Add("token endpoint", "accepts the client", s.testTokenEndpoint(ctx, e, p, callback))

@@ -16,17 +16,23 @@ func (s *Service) ConfirmSignIn(ctx context.Context, o fsm.Origin, id iam.ID, p 
 	var confirmation *fsm.ConfirmSignIn
 	if err := s.State.Read(func(r *store.Reader) error {
 		u, _ := r.User(id)
-		switch withAddress := confirmationOf(r, u, p, i); {
-		case u.Ownership.Provider == p.ID:
-			confirmation = &fsm.ConfirmSignIn{Link: withAddress.Link}
-		case withAddress.InDomains && access.MayTakeAccount(r, p, u):
-			confirmation = withAddress
-		}
+		confirmation = ownersConfirmation(r, u, p, i)
 		return nil
 	}); err != nil || confirmation == nil {
 		return err
 	}
 	return s.proposeConfirmation(ctx, o, confirmation)
+}
+
+// ownersConfirmation returns nil unless the provider owns the account, or takes it with this sign-in.
+func ownersConfirmation(r *store.Reader, u iam.User, p iam.Provider, i federation.Identity) *fsm.ConfirmSignIn {
+	switch withAddress := confirmationOf(r, u, p, i); {
+	case u.Ownership.Provider == p.ID:
+		return &fsm.ConfirmSignIn{Link: withAddress.Link}
+	case withAddress.InDomains && access.MayTakeAccount(r, p, u):
+		return withAddress
+	}
+	return nil
 }
 
 // LinkAsOwner links an identity to the account that the provider may open on its own word, and returns the account's

@@ -25,17 +25,19 @@ func (s *Service) KeepRefreshToken(ctx context.Context, user iam.ID, p iam.Provi
 const staleTokenAge = 30 * 24 * time.Hour
 
 // LacksRefreshToken tells whether the provider may own the account of this identity, and Keystone has no good token.
-func (s *Service) LacksRefreshToken(p iam.Provider, i federation.Identity) (lacks bool) {
+func (s *Service) LacksRefreshToken(ctx context.Context, p iam.Provider, i federation.Identity) bool {
+	var token iam.ProviderToken
+	var isNeeded, isGood bool
 	_ = s.State.Read(func(r *store.Reader) error { // fails only when the node stops
 		link, linked := r.LinkBySubject(p.ID, i.Subject)
 		u, _ := r.User(link.User)
-		token, exists := r.ProviderToken(u.ID, p.ID)
+		isNeeded = !linked || ownersConfirmation(r, u, p, i) != nil
 
-		isGood := exists && !token.Refused && s.Now().Sub(u.Ownership.ConfirmedAt) < staleTokenAge
-		lacks = !linked || (u.Ownership.Provider == p.ID && !isGood)
+		token, isGood = r.ProviderToken(u.ID, p.ID)
+		isGood = isGood && !token.Refused && s.Now().Sub(u.Ownership.ConfirmedAt) < staleTokenAge
 		return nil
 	})
-	return lacks
+	return isNeeded && !(isGood && s.Federation.MayRelyOn(ctx, p, i.Subject, token))
 }
 
 func (s *Service) changeTokens(ctx context.Context, provider iam.ID, changes ...fsm.TokenChange) error {

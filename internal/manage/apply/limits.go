@@ -84,9 +84,6 @@ var providerLimits = []limit[iam.Provider]{
 	}},
 	// Without domains, the provider confirms any address.
 	listLimit("domains", func(p iam.Provider) []string { return p.Domains }),
-	{"recheck", "false", func(old, next iam.Provider) bool {
-		return old.Rechecks() && !next.Rechecks() && next.MayOwnAccounts()
-	}},
 	ownerLimit("session_limit_seconds", func(l iam.OwnerLimits) int64 { return l.Sessions }),
 	ownerLimit("key_limit_seconds", func(l iam.OwnerLimits) int64 { return l.Keys }),
 	ownerLimit("site_limit_seconds", func(l iam.OwnerLimits) int64 { return l.Sites }),

@@ -40,7 +40,6 @@ func TestOnlyAWrittenValueLiftsALimit(t *testing.T) {
 		{workload, "claims", "{ref: main}", "{}"},
 		{google, "organizations", "[example.org]", "[]"},
 		{company, "domains", "[acme.example]", "[]"},
-		{company, "recheck", "true", "false"},
 		{company, "session_limit_seconds", "3600", "43200"},
 		{company, "key_limit_seconds", "3600", "2592000"},
 		{company, "site_limit_seconds", "3600", "15552000"},
@@ -66,7 +65,7 @@ func TestOnlyAWrittenValueLiftsALimit(t *testing.T) {
 		case "passwords", "user_filter":
 			problems[c.field+`: ""`] = " is missing"
 		}
-		if isSwitch := c.lifted == "true" || c.lifted == "false"; isSwitch && c.field != "recheck" { // which may be null
+		if isSwitch := c.lifted == "true" || c.lifted == "false"; isSwitch {
 			problems[c.field+": "] = " has no value"
 		}
 

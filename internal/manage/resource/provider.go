@@ -46,6 +46,9 @@ func ProviderSpec(r *store.Reader, p iam.Provider) api.ProviderRequest {
 	spec := api.ProviderRequest{Kind: string(p.Kind), Issuer: p.Issuer}
 	bindProvider(intoSpec, &spec, &p)
 	spec.Enabled = api.To(!p.Disabled)
+	if startsWithRecheck(p) { // or a copy of an older provider would begin to recheck
+		spec.Recheck = api.To(new(p.Rechecks()))
+	}
 	if p.Kind != iam.ProviderLDAP {
 		spec.Domains, spec.Button = api.To(append([]string{}, p.Domains...)), api.To(!p.HideButton)
 	}
@@ -106,6 +109,25 @@ func (s *Service) mergeProvider(ctx context.Context, p iam.Provider, spec api.Pr
 	return p, p.Check()
 }
 
+// startsWithRecheck tells whether such a provider is created with recheck, although iam.Provider.Rechecks is false for
+// its kind if the field is nil.
+func startsWithRecheck(p iam.Provider) bool {
+	return p.MayRecheck() && (p.Kind == iam.ProviderOIDC || p.Kind == iam.ProviderGitLab)
+}
+
+// recheckAfter returns the value to store. The default is only for new providers, so null leaves the others as they are.
+func recheckAfter(old, next iam.Provider) *bool {
+	switch {
+	case !startsWithRecheck(next):
+		return next.Recheck
+	case !old.MayRecheck():
+		return cmp.Or(next.Recheck, old.Recheck, new(true))
+	case next.Recheck == nil || next.Rechecks() == old.Rechecks():
+		return old.Recheck
+	}
+	return next.Recheck
+}
+
 // refuseOrganizationNames catches a confusion of the field organizations with Keystone's own organizations. One of those
 // may well be named after its Workspace domain or its tenant.
 func refuseOrganizationNames(r *store.Reader, p iam.Provider, entries []string) error {
@@ -141,6 +163,7 @@ func (s *Service) planProvider(ctx context.Context, by iam.Permissions, old iam.
 	if err != nil {
 		return nil, err
 	}
+	next.Recheck = recheckAfter(old, next)
 
 	p := &Plan[iam.Provider]{Row: next, Differences: iam.ProviderFields.Differences(&old, &next)}
 	if spec.ClientSecret.Sent { // comparing it would let the caller test guesses

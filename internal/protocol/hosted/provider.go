@@ -78,11 +78,12 @@ func needsFreshTrip(r signin.Request, b *iam.Browser) bool {
 
 // depart sends the browser to the provider.
 func (s *Site) depart(ctx context.Context, q *Request, p iam.Provider, away signin.Away, b *iam.Browser, fresh bool) (*Reply, error) {
-	reply := new(Reply)
-	consent := away.Trip.Consent
 	away.Trip = s.SignIn.Federation.NewTrip(fresh, s.computer(q))
-	away.Trip.Consent = consent
+	return s.sendOnTrip(ctx, q, p, away, b)
+}
 
+func (s *Site) sendOnTrip(ctx context.Context, q *Request, p iam.Provider, away signin.Away, b *iam.Browser) (*Reply, error) {
+	reply := new(Reply)
 	to, state, err := s.SignIn.Leave(ctx, p, away, s.visit(q))
 	if err != nil {
 		return s.providerFailed(ctx, q, p, away, b, err)
@@ -141,8 +142,9 @@ func (s *Site) Return(ctx context.Context, q *Request) (*Reply, error) {
 	if errors.Is(err, federation.ErrOfflineRefused) {
 		s.Log.Warn("a sign-in is repeated without asking for a refresh token", "provider", p.Name, "error", err,
 			"detail", "Keystone can't ask the provider whether this person has left. Allow offline access at the provider.")
-		away.OfflineRefused, away.Trip.Consent = true, false
-		return s.depart(ctx, q, p, away, b, away.Trip.Fresh)
+		away.Trip = away.Trip.Again()
+		away.OfflineRefused = true
+		return s.sendOnTrip(ctx, q, p, away, b)
 	}
 	if err != nil {
 		return s.providerFailed(ctx, q, p, away, b, err)
@@ -150,9 +152,11 @@ func (s *Site) Return(ctx context.Context, q *Request) (*Reply, error) {
 	if !away.Link.IsZero() {
 		return s.link(ctx, q, p, i, away, b)
 	}
-	if away.Trip.NeedsConsent(p, i) && s.Login.LacksRefreshToken(p, i) {
-		away.Trip.Consent, away.Address = true, i.Email
-		return s.depart(ctx, q, p, away, b, away.Trip.Fresh)
+	if i.SecondTripHelps && s.Login.LacksRefreshToken(ctx, p, i) {
+		away.Trip = away.Trip.Again()
+		away.Trip.Second = true
+		away.Address = i.Email
+		return s.sendOnTrip(ctx, q, p, away, b)
 	}
 	return s.logInByProvider(ctx, q, p, i, away, b)
 }

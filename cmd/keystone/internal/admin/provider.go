@@ -132,7 +132,7 @@ func providerFlags(f *pflag.FlagSet, r *api.ProviderSettings) {
 	flags.Bool(&r.TrustEmail, "trust-email", "treat all email addresses from the provider as confirmed, even if the provider does not mark them as confirmed")
 	flags.Bool(&r.Recheck, "recheck",
 		"ask the provider every hour who has left, with refresh tokens "+
-			"(default: on for Google, Microsoft, and a new provider that offers offline_access)")
+			"(default: on for your organization's OpenID Connect providers)")
 	flags.BoolDefaultTrue(&r.Enabled, "enabled", "whether people can sign in with the provider")
 	ownerLimitFlags(f, r)
 }
@@ -178,7 +178,6 @@ func providerCreateCommand() *cobra.Command {
 				return err
 			}
 
-			recheckIfOffered(ctx, cmd, c, &r)
 			p, err := c.CreateProvider(ctx, r)
 			if err != nil {
 				return fmt.Errorf("the provider was not added: %w", err)
@@ -195,26 +194,6 @@ func providerCreateCommand() *cobra.Command {
 	cli.SetsField(cmd.Flags(), "organizations", "tenant")
 	cmd.Long = "Adds an identity provider to the sign-in page. KIND is google, microsoft, apple, github, gitlab, or oidc for\nany other provider that supports OpenID Connect. The command prints a redirect URI, which you register at the provider.\n\nIf KIND is ldap, people enter their password on Keystone's sign-in page. Keystone checks the password against an LDAP\ndirectory such as Active Directory. Set --client-id to the DN of an account that may search the directory.\n\nIf KIND is saml, people sign in with a SAML 2.0 identity provider. Register Keystone there with the metadata URL that\nthe command prints."
 	return cmd
-}
-
-// recheckIfOffered chooses the default of --recheck for a new provider. The API's own default can't depend on the
-// provider's answer, because "keystone apply" must always give the same result.
-func recheckIfOffered(ctx context.Context, cmd *cobra.Command, c *client.Client, r *api.ProviderRequest) {
-	kind := iam.ProviderKind(r.Kind)
-	isDryRun, _ := cmd.Flags().GetBool("dry-run")
-	if r.Recheck.Sent || isDryRun || (kind != iam.ProviderOIDC && kind != iam.ProviderGitLab) {
-		return
-	}
-
-	// An error is left to the request that creates the provider.
-	switch result, err := c.TestUnsavedProvider(ctx, "", *r); {
-	case err != nil:
-	case result.OffersRecheck:
-		r.Recheck = api.To(new(true))
-	case result.Steps != nil && len(*result.Steps) > 0 && !(*result.Steps)[0].Works:
-		printWarnings(cmd.ErrOrStderr(), []string{"Keystone won't ask this provider who has left, because " +
-			result.Problem + `. When the provider works, run "keystone provider update NAME --recheck".`})
-	}
 }
 
 func providerUpdateCommand() *cobra.Command {

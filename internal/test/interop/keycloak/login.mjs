@@ -35,6 +35,11 @@ try {
   for (const [button, person] of [['#provider-acme', 'ada'], ['#provider-acme', 'ada'], ['#provider-acme-oidc', 'bob']]) await withKeycloak(button, person)
   console.log('People can sign in with Keycloak, by SAML and by OpenID Connect.')
 
+  await withKeycloak('#provider-acme-oidc', 'eve')
+  await page.goto(`${keycloak}/realms/acme/protocol/openid-connect/auth?client_id=wiki&response_type=code&prompt=none&redirect_uri=${keycloak}/realms/acme`)
+  assert(new URL(page.url()).searchParams.has('code'))
+  console.log("A sign-in that brings a refresh token keeps Keycloak's single sign-on.")
+
   for (const [there, button, done] of [
     [`${keycloak}/realms/acme/protocol/openid-connect/logout`, '#kc-logout', 'text=You are logged out'],
     [`${issuer}/logout`, '#logout-confirm', '#logout-login'],

@@ -1,4 +1,4 @@
-// setup.mjs realm KEYCLOAK ISSUER: makes a realm with three people, and a client for OpenID Connect.
+// setup.mjs realm KEYCLOAK ISSUER: makes a realm with four people, and two clients for OpenID Connect.
 // setup.mjs client KEYCLOAK FILE: adds Keystone as a SAML application, from its metadata.
 // setup.mjs provider KEYCLOAK ADDRESS: lets people sign in to the realm with Keystone, from its metadata.
 // setup.mjs enabled KEYCLOAK true|false: enables or disables the person lea.
@@ -37,8 +37,11 @@ const predefined = [['email', '1.2.840.113549.1.9.1'], ['firstName', '2.5.4.42']
 const steps = {
   async realm() {
     await post('', {
-      realm: 'acme', enabled: true, users: [person('ada'), person('bob'), { ...person('lea'), id: 'lea', realmRoles: ['offline_access'] }],
-      clients: [{ clientId: 'keystone', secret: 'Correct-Horse-7-Battery', redirectUris: [`${from}/login/with/acme-oidc/callback`] }],
+      realm: 'acme', enabled: true, users: [person('ada'), person('bob'), ...['eve', 'lea'].map((id) => ({ ...person(id), id, realmRoles: ['offline_access'] }))],
+      clients: [
+        { clientId: 'keystone', secret: 'Correct-Horse-7-Battery', redirectUris: [`${from}/login/with/acme-oidc/callback`] },
+        { clientId: 'wiki', redirectUris: [`${keycloak}/realms/acme`] },
+      ],
     })
   },
   async enabled() {

@@ -19,7 +19,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
-// strictProvider has one person. It gives a refresh token only after a consent screen, and each token works once.
+// strictProvider has one person. Unless it is a Keycloak, it gives a refresh token only after a consent screen. Each
+// token works once.
 type strictProvider struct {
 	workspace
 	t       *testing.T
@@ -33,9 +34,10 @@ type strictProvider struct {
 	delay   time.Duration // of the answer to a refresh token
 }
 
-func startStrictProvider(t *testing.T) *strictProvider {
+func startStrictProvider(t *testing.T, isKeycloak bool) *strictProvider {
 	must := (&visitor{t: t}).must
 	p := &strictProvider{t: t}
+	p.isKeycloak = isKeycloak
 	p.key = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	p.server = httptest.NewServer(p)
 	t.Cleanup(p.server.Close)
@@ -47,7 +49,7 @@ func startStrictProvider(t *testing.T) *strictProvider {
 
 	request := api.ProviderRequest{Kind: "oidc", Issuer: p.url}
 	request.Title, request.ClientID = api.To("Acme"), api.To("keystone")
-	request.SignUp, request.Recheck = api.To(true), api.To(new(true))
+	request.SignUp = api.To(true)
 	must(p.cluster.Leader().Operator().CreateProvider(t.Context(), request))
 	return p
 }
@@ -64,7 +66,7 @@ func (p *strictProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var delay time.Duration
 
 	switch isProbe := r.FormValue("state") == "test" || r.FormValue("code") == "test"; {
-	case r.URL.Path == "/authorize" && !isProbe:
+	case r.URL.Path == p.signInPath() && !isProbe:
 		p.locked(func() { p.authorize(w, r) })
 		return
 	case r.URL.Path == "/token" && !isProbe:
@@ -110,7 +112,7 @@ func (p *strictProvider) issue(r *http.Request) (status int, body map[string]any
 	}
 
 	body = p.tokens(nonce, false)
-	if !isCode || trip == "offline+consent" {
+	if !isCode || trip == "offline+consent" || (p.isKeycloak && trip == "offline") {
 		p.token++
 		body["refresh_token"] = fmt.Sprint(p.token)
 	}
@@ -138,7 +140,7 @@ func (p *strictProvider) signIn(want string) *testcluster.Browser {
 
 func TestSignInAsksForARefreshTokenOnlyAsFarAsNeeded(t *testing.T) {
 	testcluster.InParallel(t)
-	p := startStrictProvider(t)
+	p := startStrictProvider(t, false)
 
 	for _, c := range []struct {
 		refuses, trips string
@@ -169,9 +171,25 @@ func TestSignInAsksForARefreshTokenOnlyAsFarAsNeeded(t *testing.T) {
 	}
 }
 
+func TestKeycloakIsAskedForATokenOnASecondTrip(t *testing.T) {
+	testcluster.InParallel(t)
+	p := startStrictProvider(t, true)
+
+	for _, c := range []struct{ refuses, trips string }{
+		{"/token", "online offline online"},
+		{"", "online offline"},
+		{"", "online"},
+	} {
+		p.locked(func() { p.refuses = c.refuses })
+		if b := p.signIn(c.trips); !b.ShowsAccount() {
+			t.Errorf("after the trips %q, the sign-in ends at %s", c.trips, b.Page)
+		}
+	}
+}
+
 func TestStoppingNodesStoreNewRefreshTokens(t *testing.T) {
 	testcluster.InParallel(t)
-	p := startStrictProvider(t)
+	p := startStrictProvider(t, false)
 	c := p.cluster
 	p.signIn("offline offline+consent")
 

@@ -24,9 +24,17 @@ import (
 // workspace acts like Google for one person, who has consented before: only prompt=consent brings a refresh token.
 type workspace struct {
 	url            string
+	isKeycloak     bool
 	key            ed25519.PrivateKey
 	consents       atomic.Int64
 	disabled, down atomic.Bool
+}
+
+func (g *workspace) signInPath() string {
+	if g.isKeycloak {
+		return "/protocol/openid-connect/auth"
+	}
+	return "/authorize"
 }
 
 func (g *workspace) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -39,7 +47,7 @@ func (g *workspace) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch nonce, prompt, isCode := strings.Cut(r.FormValue("code"), " "); {
 	case g.down.Load():
 		reply(http.StatusServiceUnavailable, nil)
-	case r.URL.Path == "/authorize":
+	case r.URL.Path == g.signInPath():
 		back := url.Values{"state": {r.FormValue("state")}, "code": {r.FormValue("nonce") + " " + r.FormValue("prompt")}}
 		http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+back.Encode(), http.StatusFound)
 	case r.URL.Path == "/keys":
@@ -47,8 +55,9 @@ func (g *workspace) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		reply(http.StatusOK, map[string]any{"keys": []any{map[string]any{"kty": "OKP", "crv": "Ed25519", "x": public}}})
 	case r.URL.Path != "/token":
 		reply(http.StatusOK, map[string]any{
-			"issuer": g.url, "authorization_endpoint": g.url + "/authorize", "token_endpoint": g.url + "/token",
+			"issuer": g.url, "authorization_endpoint": g.url + g.signInPath(), "token_endpoint": g.url + "/token",
 			"jwks_uri": g.url + "/keys", "id_token_signing_alg_values_supported": []string{"EdDSA"},
+			"scopes_supported": []string{"openid", "offline_access"},
 		})
 	case g.disabled.Load() || (!isCode && r.FormValue("refresh_token") != "lasting"):
 		reply(http.StatusBadRequest, map[string]any{"error": "invalid_grant"})

@@ -83,10 +83,8 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 			done={created}
 			send={async (entered) => {
 				const limits = difference(readLimits(entered), defaultLimits);
-				const body = { kind, ...withFilterOrNone(settings(entered)), ...limits, name: entered.text("name") || kind, button: undefined, recheck: recheckUnlessDefault(kind, entered) };
+				const body = { kind, ...withFilterOrNone(settings(entered)), ...limits, name: entered.text("name") || kind, button: undefined, recheck: recheckUnlessDefault(entered) };
 				const passed = await testSettings(entered, body, "Add it turned off");
-				// A provider that fails the test has not said what it offers.
-				if (kind === "oidc" && entered.checked("recheck")) body.recheck = !passed || passed.offers_recheck || undefined;
 				return must(call.POST("/api/v1/admin/providers", { body: { ...body, enabled: Boolean(passed) } }));
 			}}
 		>
@@ -98,18 +96,10 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 	);
 }
 
-const rechecksByDefault = (kind: Provider["kind"]) => kind === "google" || kind === "microsoft";
+// The server's default also suits a provider that is open to anybody, for which the API refuses true.
+const recheckUnlessDefault = (entered: Entered) => (entered.checked("recheck") ? undefined : false);
 
-// The default also suits a provider that is open to anybody, for which the API refuses true. For the kind oidc, the test decides.
-function recheckUnlessDefault(kind: Provider["kind"], entered: Entered) {
-	const chosen = entered.checked("recheck");
-	return kind === "oidc" || chosen === rechecksByDefault(kind) ? undefined : chosen;
-}
-
-function recheckHint(kind: Provider["kind"], isNew: boolean) {
-	const hint = "Keystone keeps a refresh token for each person, and suspends people whose token the provider refuses. The provider must offer offline access, and be limited to your organization.";
-	return isNew && kind === "oidc" ? `${hint} If its discovery document doesn't list the scope offline_access, Keystone turns this option off. You can turn it on after adding the provider.` : hint;
-}
+const recheckHint = "Keystone keeps a refresh token for each person, and suspends people whose token the provider refuses. The provider must offer offline access, and be limited to your organization.";
 
 const issuers: Partial<Record<Provider["kind"], string>> = {
 	oidc: "https://login.acme.example",
@@ -165,7 +155,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 			<Check label="Accept the provider's second factor instead of Keystone's" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
 			<Check label="Treat the provider's email addresses as confirmed" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its people’s email addresses but doesn’t mark the addresses as confirmed." />
 			{kind !== "apple" && kind !== "github" && (
-				<Check label="Ask the provider every hour who has left" name="recheck" defaultChecked={provider ? Boolean(provider.recheck) : kind === "oidc" || rechecksByDefault(kind)} hint={recheckHint(kind, !provider)} />
+				<Check label="Ask the provider every hour who has left" name="recheck" defaultChecked={!provider || Boolean(provider.recheck)} hint={recheckHint} />
 			)}
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 			<Limits provider={provider} />
