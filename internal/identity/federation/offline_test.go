@@ -87,7 +87,8 @@ func TestSecondTripAcceptsNoEarlierSession(t *testing.T) {
 	trip.Second = true
 
 	earlier := jwt.MapClaims{"auth_time": time.Now().Add(-time.Hour).Unix()}
-	if _, err := u.identifyAfter(t, u.provider(iam.ProviderOIDC), trip, earlier); !errors.Is(err, federation.ErrUnproven) {
+	_, err := u.identifyAfter(t, u.provider(iam.ProviderOIDC), trip, earlier)
+	if !errors.Is(err, federation.ErrUnproven) {
 		t.Errorf("the last person's session gives %v", err)
 	}
 }
@@ -129,8 +130,9 @@ func TestWhichTokensSpareTheSecondTrip(t *testing.T) {
 		c.discovery(u)
 		p := u.provider(iam.ProviderOIDC)
 
-		fields := fmt.Sprintf(`"refresh_token": "t", "scope": "openid offline_access", "refresh_expires_in": %d`, c.expiresIn)
-		token := iam.ProviderToken{Sealed: u.signInOffline(t, p, "42", fields).SealedToken, StoredAt: iam.Now().Add(-c.age)}
+		fields := fmt.Sprintf(`"refresh_token": "t", "scope": "offline_access", "refresh_expires_in": %d`, c.expiresIn)
+		sealed := u.signInOffline(t, p, "42", fields).SealedToken
+		token := iam.ProviderToken{Sealed: sealed, StoredAt: iam.Now().Add(-c.age)}
 
 		p.ClientID = c.clientID
 		if got := u.MayRelyOn(t.Context(), p, "42", token); got != c.want {

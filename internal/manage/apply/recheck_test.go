@@ -13,8 +13,8 @@ import (
 )
 
 func providerEntry(name, kind, host, recheck string) string {
-	return fmt.Sprintf(`{"name": %q, "kind": %q, "issuer": "https://%s", "title": "T", "client_id": "id", "enabled": false%s}`,
-		name, kind, host, recheck)
+	const rest = `"title": "T", "client_id": "id", "enabled": false`
+	return fmt.Sprintf(`{"name": %q, "kind": %q, "issuer": "https://%s", %s%s}`, name, kind, host, rest, recheck)
 }
 
 func (s site) rechecks(name string) bool {

@@ -115,7 +115,7 @@ func startsWithRecheck(p iam.Provider) bool {
 	return p.MayRecheck() && (p.Kind == iam.ProviderOIDC || p.Kind == iam.ProviderGitLab)
 }
 
-// recheckAfter returns the value to store. The default is only for new providers, so null leaves the others as they are.
+// recheckAfter returns the value to store. The default is for new providers, so null leaves others as they are.
 func recheckAfter(old, next iam.Provider) *bool {
 	switch {
 	case !startsWithRecheck(next):

@@ -82,7 +82,9 @@ func (s *Site) depart(ctx context.Context, q *Request, p iam.Provider, away sign
 	return s.sendOnTrip(ctx, q, p, away, b)
 }
 
-func (s *Site) sendOnTrip(ctx context.Context, q *Request, p iam.Provider, away signin.Away, b *iam.Browser) (*Reply, error) {
+func (s *Site) sendOnTrip(
+	ctx context.Context, q *Request, p iam.Provider, away signin.Away, b *iam.Browser,
+) (*Reply, error) {
 	reply := new(Reply)
 	to, state, err := s.SignIn.Leave(ctx, p, away, s.visit(q))
 	if err != nil {

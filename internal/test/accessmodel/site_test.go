@@ -155,6 +155,7 @@ func (s *site) startProvider(now func() iam.Time) {
 			Title:        api.To("Acme"),
 			ClientID:     api.To("site"),
 			ClientSecret: api.To(app.ClientSecret),
+			Recheck:      api.To(new(false)), // the model has no changes that happen by themselves
 		},
 	}))
 

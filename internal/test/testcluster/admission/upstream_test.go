@@ -51,6 +51,7 @@ func twoKeystones(t *testing.T, change ...func(*node.Config)) (*testcluster.Clus
 			ClientID:     api.To("downstream"),
 			ClientSecret: api.To(password),
 			SignUp:       api.To(true),
+			Recheck:      api.To(new(false)), // tests move the clock, and expect that only a sign-in confirms anybody
 		},
 	})
 	if err != nil {
