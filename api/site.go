@@ -146,7 +146,7 @@ type Site struct {
 	Attention []string `json:"attention"`
 	// One warning for each setting from the center that does not work at this site.
 	Warnings []string `json:"warnings"`
-	// The newest feed format that the site supports: 1 for release 0.3.0, and 2 since 0.4.0.
+	// The newest feed format that the site supports: 1 for release 0.3.0, 2 since 0.4.0, and 3 since 0.13.0.
 	Format uint64 `json:"format"`
 	// The security settings that are stricter at the site than the center requires, according to the site's last report.
 	StricterSettings []SiteSettingDifference `json:"stricter_settings"`

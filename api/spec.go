@@ -45,7 +45,7 @@ type ClientOptions struct {
 	// headers. A path that ends with a slash includes everything below it.
 	OpenPaths Patch[[]string] `json:"open_paths,omitzero"`
 	// For an API behind a gateway: the scope that each method and path needs, such as "GET /trades=read:trades". A route
-	// covers everything below its path, and the longest path wins. Leave out "=SCOPE" to accept any token for the API.
+	// covers everything below its path, and {id} or :id matches any one segment. Leave out "=SCOPE" to accept any token for the API.
 	// If the API has routes, a request that matches none is refused.
 	Routes Patch[[]string] `json:"routes,omitzero"`
 	// Whether the client's redirect and logout URIs may end with /*, which matches all pages below that path. Each of these pages can then

@@ -23,6 +23,19 @@ func (b *importing) refusesAPIAudience(old, c iam.Client) bool {
 	return isRefused
 }
 
+// refusesNewPaths refuses an imported client with a route or an open path that the API would refuse.
+func (b *importing) refusesNewPaths(old, c iam.Client) bool {
+	if !b.m.Version.Has(iam.RoutesHavePlaceholders) {
+		return false
+	}
+
+	refusal, isRefused := errors.AsType[*iam.Error](iam.CheckNewPaths(b.m.Version, &old, &c))
+	if isRefused {
+		b.refuse(iam.ImportClient, c.ID, refusal.Fields[0].Field, refusal.Fields[0].Message)
+	}
+	return isRefused
+}
+
 // changesAttributeOfAPI tells whether a user's attribute has changed that an API maps as a claim, and so may be a limit.
 func changesAttributeOfAPI(r *store.Reader, old, next *iam.User) bool {
 	if !iam.AttributesDiffer(old, next) {

@@ -49,7 +49,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	}
 
 	c := b.mergedClient(row, old, m)
-	if !b.takesRest && (b.refusesAssociations(old, c) || b.refusesAPIAudience(old, c)) {
+	if !b.takesRest && (b.refusesAssociations(old, c) || b.refusesAPIAudience(old, c) || b.refusesNewPaths(old, c)) {
 		b.takeRestOfClient(sent)
 		return false, nil
 	}

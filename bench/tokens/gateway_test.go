@@ -9,16 +9,18 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testbench"
 )
 
-// BenchmarkGateway sends the requests of a gateway for an API with five claims and 50 routes.
+// BenchmarkGateway sends the requests of a gateway for an API with five claims and 50 routes, half with placeholders.
 func BenchmarkGateway(b *testing.B) {
 	const audience = "https://pages.example"
 	people := *crowd / 5
 	c := startCompany(testbench.Start(b, 1, behindProxy))
 	node := c.Nodes[0]
 
-	routes := []string{"GET /pages=read:profile"}
-	for i := range 49 {
-		routes = append(routes, fmt.Sprintf("GET /pages/folder%d=read:profile", i))
+	routes := []string{"GET /pages=read:profile", "GET /pages/{page}=read:profile"}
+	for i := range 24 {
+		routes = append(routes,
+			fmt.Sprintf("GET /pages/folder%d=read:profile", i),
+			fmt.Sprintf("GET /pages/{page}/part%d=read:profile", i))
 	}
 
 	request := api.CreateClientRequest{ClientID: "pages", Name: "Pages", Audiences: []string{audience}}
@@ -42,6 +44,7 @@ func BenchmarkGateway(b *testing.B) {
 
 	tokens := c.signTokens(b, people)
 	checks := c.proxiedTokens(b, node.URL+"/api/v1/auth/verify?application=pages&mode=check&header_kib=16", tokens)
-	row := costRow(1.6, "caller-gateway", "a gateway's check with five claims and 50 routes", plainCheck)
+	const what = "a gateway's check with five claims and 50 routes, half with placeholders"
+	row := costRow(1.6, "caller-gateway", what, plainCheck)
 	testbench.CompareCosts(b, row, warmUp(b, checks, people), c.warmChecks(b, tokens))
 }

@@ -4,6 +4,7 @@ package tokenapi
 
 import (
 	"slices"
+	"sync/atomic"
 
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/identity/login"
@@ -22,6 +23,8 @@ type API struct {
 	Site  *hosted.Site
 
 	Callers Callers // nil: this node grants no cache leases
+
+	hasPlaceholders atomic.Bool // see readsPlaceholders
 }
 
 // Routes returns the operations.

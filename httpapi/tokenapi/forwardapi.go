@@ -18,6 +18,14 @@ func (a *API) findAPI(q *proxyCheck) *iam.Client {
 	return nil
 }
 
+// readsPlaceholders reads the store only until the rule is in force, because a command version never falls.
+func (a *API) readsPlaceholders() bool {
+	if !a.hasPlaceholders.Load() && a.State.CommandVersion().Has(iam.RoutesHavePlaceholders) {
+		a.hasPlaceholders.Store(true)
+	}
+	return a.hasPlaceholders.Load()
+}
+
 // isOpenAt tells whether the request needs no token at the API that findAPI has found.
 func (q *proxyCheck) isOpenAt(api *iam.Client) bool {
 	// No host is registered for an API. So if a header could name the API, a caller could open its paths behind any
@@ -29,7 +37,10 @@ func (q *proxyCheck) isOpenAt(api *iam.Client) bool {
 
 // describeCall returns the request for an API. Without a mode, the X-Forwarded headers may be the caller's own.
 func (q *proxyCheck) describeCall() gateway.Request {
-	call := gateway.Request{HasOverride: q.overridesPath || q.overridesMethod}
+	call := gateway.Request{
+		HasOverride:         q.overridesPath || q.overridesMethod,
+		PlaceholdersAreText: !q.askedAt.readsPlaceholders(),
+	}
 	if mode, _ := q.mode(); mode != hosted.ProxyModeUnknown {
 		call.Method = q.method
 		call.URI = q.uri

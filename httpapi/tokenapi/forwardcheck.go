@@ -18,6 +18,7 @@ import (
 
 // proxyCheck is a proxy's question. The short and the general path each fill one in, and then apply the same rules.
 type proxyCheck struct {
+	askedAt          *API
 	query            *fasthttp.Args
 	host, proto, uri []byte // of the visitor's request
 	method           []byte
@@ -41,6 +42,7 @@ var errMustWait = errors.New("the answer is not cached")
 func (a *API) readProxyCheck(x *engine.Exchange) *proxyCheck {
 	header := &x.HTTP.Request.Header
 	return &proxyCheck{
+		askedAt:            a,
 		query:              x.HTTP.QueryArgs(),
 		host:               header.Peek("X-Forwarded-Host"),
 		proto:              header.Peek("X-Forwarded-Proto"),

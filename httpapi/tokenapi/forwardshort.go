@@ -14,6 +14,7 @@ import (
 // verifyShort is verifyBrowser and verify for a request that the node already knows to be allowed.
 func (a *API) verifyShort(p *engine.Plain) bool {
 	q := proxyCheck{
+		askedAt:         a,
 		query:           &p.Query,
 		host:            p.ForwardedHost,
 		proto:           p.ForwardedProto,

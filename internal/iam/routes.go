@@ -10,7 +10,7 @@ import (
 // Route says which scope a gateway requires for a path of an API, and for everything below that path.
 type Route struct {
 	Method string `cbor:"1,keyasint"` // or AnyMethod
-	Path   string `cbor:"2,keyasint"` // without a slash at its end, so the root is ""
+	Path   string `cbor:"2,keyasint"` // without a slash at its end, so the root is ""; see IsPlaceholder
 	Scope  string `cbor:"3,keyasint,omitempty"`
 }
 
@@ -36,7 +36,9 @@ func ParseRoute(text string) Route {
 	if !strings.HasPrefix(path, "/") || (hasScope && scope == "") {
 		return Route{}
 	}
-	return Route{Method: strings.ToUpper(method), Path: strings.TrimSuffix(path, "/"), Scope: scope}
+
+	path = withStoredPlaceholders(strings.TrimSuffix(path, "/"))
+	return Route{Method: strings.ToUpper(method), Path: path, Scope: scope}
 }
 
 // String is the text that ParseRoute reads.
@@ -109,9 +111,9 @@ func (r Route) check() error {
 		return Invalid("routes", "must each begin with one of the methods %s. HEAD counts as GET",
 			strings.Join(routeMethods, ", "))
 	case len(r.Path) > 255 || !routePathForm.MatchString(r.Path):
-		return Invalid("routes", "contains an invalid path. Wildcards and placeholders are not allowed, because a "+
-			"route covers everything below its path. A path can have up to 255 letters, digits and . _ ~ @ : , $ - "+
-			"and no segment can end with a dot")
+		return Invalid("routes", "contains an invalid path. A placeholder must be a whole segment, written as {id} "+
+			"or :id. Wildcards are not allowed, because a route covers everything below its path. A path can have "+
+			"up to 255 letters, digits and . _ ~ @ : , $ - and no segment can end with a dot")
 	case r.Scope != "" && CheckScopeName(r.Scope) != nil:
 		return Invalid("routes", "must each name one scope at most")
 	}

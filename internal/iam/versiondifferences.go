@@ -14,3 +14,7 @@ const PreviousRelease = "0.12.0"
 
 // Has reports whether a rule is in force. Until then, nodes of the previous release must get the same outcomes.
 func (v CommandVersion) Has(rule VersionRule) bool { return uint64(v) >= uint64(rule) }
+
+// RoutesHavePlaceholders means that the segment :name of a route matches any segment, and that an import refuses what
+// CheckNewPaths refuses.
+const RoutesHavePlaceholders VersionRule = 13

@@ -80,6 +80,9 @@ func (s Service) Import(
 	if err := s.checkGroupIdentities(ctx, in); err != nil {
 		return answer, 0, err
 	}
+	if err := s.checkPlaceholdersAreKnown(in); err != nil {
+		return answer, 0, err
+	}
 	if err := s.sealApps(ctx, in); err != nil {
 		return answer, 0, err
 	}

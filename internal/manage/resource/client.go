@@ -149,6 +149,9 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 	if err := cmp.Or(next.Check(), checkClientCredentials(next, ownSecret)); err != nil {
 		return nil, err
 	}
+	if err := iam.CheckNewPaths(s.State.CommandVersion(), &old, &next); err != nil {
+		return nil, err
+	}
 	if next.MapsProviderClaim() && !old.MapsProviderClaim() {
 		return nil, iam.Invalid("claims."+iam.ProviderClaim, "uses a reserved name: choose another name for the claim")
 	}

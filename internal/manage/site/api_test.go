@@ -1,11 +1,15 @@
 package site
 
 import (
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/teststate"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -43,4 +47,72 @@ func TestSiteGetsAnAPI(t *testing.T) {
 			t.Errorf("the site has the APIs %+v", all)
 		}
 	})
+}
+
+func TestSiteEnablesPlaceholdersOnceItsClusterKnowsThem(t *testing.T) {
+	v := beginVoyage(t, 1, 1)
+	_, err := v.ship.Store.Update(func(tx *store.Tx) error { tx.Meta.Needs = fsm.OldestVersion; return nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	api := tradingAPI()
+	api.Routes = iam.ParseRoutes([]string{"GET /trades/{id}"})
+	v.ashore.do(&fsm.CreateClient{Client: api})
+	var site iam.Site
+	v.ashore.view(func(r *store.Reader) { site, _ = r.SiteByName("ship7") })
+	site.Clients = append(site.Clients, api.ID)
+	v.ashore.do(&fsm.PutSite{Site: site, IfVersion: site.Version})
+
+	want := func(isActive bool, format uint64) {
+		t.Helper()
+		v.carryFeed()
+		v.ship.view(func(r *store.Reader) {
+			fed, exists := r.Client(api.ID)
+			announced := readReport(r, iam.Center{}, iam.AuditPosition{}, 0).Report.Format
+			if !exists || fed.Active != isActive || announced != format {
+				t.Errorf("the site has the API: %t, enabled: %t, and announces format %d", exists, fed.Active, announced)
+			}
+		})
+	}
+
+	want(false, iam.FleetFormat)
+	v.ship.do(&fsm.Activate{Version: fsm.Version()})
+	want(true, iam.PlaceholderFormat)
+}
+
+func TestCenterNamesWhatAnOlderSiteLeavesOut(t *testing.T) {
+	plain, routed := tradingAPI(), tradingAPI()
+	routed.ClientID, routed.Audiences = "orders", []string{"urn:orders"}
+	routed.Routes = iam.ParseRoutes([]string{"GET /orders/{id}"})
+	site := iam.Site{ID: iam.NewID(), Name: "ship7", Clients: []iam.ID{plain.ID, routed.ID}}
+
+	_, err := teststate.New(t).Store.Update(func(tx *store.Tx) error {
+		tx.PutClient(plain)
+		tx.PutClient(routed)
+		tx.PutSite(site)
+
+		for _, c := range []struct {
+			format            uint64
+			release, disabled string
+			doubts            int
+		}{
+			{iam.FleetFormat, "0.11.0", "orders trades", 0},
+			{iam.FleetFormat, "0.12.0", "orders", 0},
+			{iam.FleetFormat, "0.13.0", "orders", 0}, // before its switch
+			{iam.FleetFormat, "", "orders", 1},
+			{iam.PlaceholderFormat, "", "", 0},
+		} {
+			tx.PutSiteStatus(iam.SiteStatus{Site: site.ID, Report: iam.SiteReport{Format: c.format, Version: c.release}})
+			fleet := NewFleet(&tx.Reader, iam.Now())
+			disabled := slices.Sorted(maps.Keys(fleet.disabledClients(site)))
+			if strings.Join(disabled, " ") != c.disabled || len(fleet.warnings(site)) != len(disabled)+c.doubts {
+				t.Errorf("%+v: the center warns %q", c, fleet.warnings(site))
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }

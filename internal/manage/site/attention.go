@@ -102,7 +102,11 @@ func (f *Fleet) disabledClients(s iam.Site) map[string]string {
 
 		if _, problem := c.AtSite(s); problem != "" {
 			reasons[c.ClientID] = problem
-		} else if text := restrictionOf(clientRow(*c)); text != "" && f.isOlder(s) {
+			continue
+		}
+
+		_, newest := releasesOf(f.r, s)
+		if text := restrictionAfter(newest, clientRow(*c)); text != "" {
 			reasons[c.ClientID] = "it has " + text + ", which the site's Keystone release does not support"
 		}
 	}
@@ -115,7 +119,7 @@ func clientRow(c iam.Client) iam.FeedChange { return iam.FeedChange{Client: &iam
 func (f *Fleet) doubtfulClient(id iam.ID) *iam.Client {
 	if _, read := f.clients[id]; !read {
 		f.clients[id] = nil
-		if c, _ := f.r.Client(id); c.Active && (c.HasSiteAddresses() || restrictionOf(clientRow(c)) != "") {
+		if c, _ := f.r.Client(id); c.Active && (c.HasSiteAddresses() || restrictionAfter(0, clientRow(c)) != "") {
 			f.clients[id] = &c
 		}
 	}
@@ -150,6 +154,19 @@ func (f *Fleet) warnings(s iam.Site) []string {
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {
 		all = append(all, fmt.Sprintf("The application %q is disabled at the site, because %s.", name, disabled[name]))
+	}
+
+	oldest, _ := releasesOf(f.r, s)
+	for _, id := range s.Clients {
+		c := f.doubtfulClient(id)
+		if c == nil || disabled[c.ClientID] != "" {
+			continue
+		}
+
+		if text := restrictionAfter(oldest, clientRow(*c)); text != "" {
+			all = append(all, fmt.Sprintf("The application %q may not work at the site, because it has %s, "+
+				"and the site has not reported its release. Import a report from the site.", c.ClientID, text))
+		}
 	}
 	return all
 }

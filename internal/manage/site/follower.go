@@ -88,7 +88,8 @@ func (f *Follower) Request(ctx context.Context, o fsm.Origin) (api.SiteEnrollmen
 		return api.SiteEnrollment{}, err
 	}
 
-	text := makeRequest(settings.Provider(), keys, iam.FleetFormat, f.Keys.Sealer.Marks(keys.public())...)
+	format := f.State.CommandVersion().SiteFormat()
+	text := makeRequest(settings.Provider(), keys, format, f.Keys.Sealer.Marks(keys.public())...)
 	return api.SiteEnrollment{
 		Request:     text,
 		Fingerprint: siteFingerprint(keys.public(), keys.recipient()),

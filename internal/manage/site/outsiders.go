@@ -1,7 +1,6 @@
 package site
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
@@ -13,9 +12,8 @@ const notReadyOlderRelease = api.AttentionOlderRelease
 
 // predatesOutsiders tells whether a site has reported a release before 0.11.0, which keeps outsiders disabled.
 func predatesOutsiders(report iam.SiteReport) bool {
-	var minor int
-	_, err := fmt.Sscanf(report.Version, "0.%d", &minor)
-	return err == nil && minor < 11
+	release, isKnown := reportedRelease(report)
+	return isKnown && release < 11
 }
 
 // mayDisableOutsiders includes a site whose release is unknown, because "ready" must hold when a site goes offline.

@@ -138,6 +138,9 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 	o.RequestID, a.begin.Upload = iam.ID{}, iam.NewID()
 	for a.begin.Parts = 0; len(d.steps) > 0; a.begin.Parts++ {
 		part, err := d.nextPart(a.begin.Parts)
+		if !f.State.CommandVersion().Has(iam.RoutesHavePlaceholders) {
+			disableAPIsWithPlaceholders(part)
+		}
 		if err == nil {
 			_, err = f.State.Propose(ctx, o, &fsm.StageFeed{Upload: a.begin.Upload, IfVersion: a.begin.IfVersion, Part: part})
 		}

@@ -38,7 +38,7 @@ func readReport(r *store.Reader, center iam.Center, acknowledged iam.AuditPositi
 		Mark:          iam.FeedMark{Epoch: epoch.Number, Index: r.Index()},
 		Applied:       center.Applied.Mark,
 		ValidUntil:    term.ValidUntil,
-		Format:        iam.FleetFormat,
+		Format:        r.CommandVersion().SiteFormat(),
 		Blocks:        r.Blocks(iam.ID{}, iam.MaxReportedBlocks),
 		BlockCount:    r.BlockCount(),
 		AuditHead:     last,

@@ -23,7 +23,7 @@ func NewSimulated(url string) (s *Simulated, request string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	return &Simulated{keys: keys}, makeRequest(url, keys, iam.FleetFormat), nil
+	return &Simulated{keys: keys}, makeRequest(url, keys, iam.PlaceholderFormat), nil
 }
 
 // Poll returns a request for a newer feed. It pretends that the current feed is older by aged than it really is.
@@ -54,7 +54,7 @@ func (s *Simulated) Report() ([]byte, error) {
 	body := reportBody{Report: iam.SiteReport{
 		Applied:    s.head.Mark,
 		ValidUntil: s.head.ValidUntil,
-		Format:     iam.FleetFormat,
+		Format:     iam.PlaceholderFormat,
 	}}
 
 	// All reports have the same date, so the center accepts them in any order.

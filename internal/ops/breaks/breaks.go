@@ -28,7 +28,9 @@ type Cluster struct {
 type check func(Cluster) *Break
 
 // checks has the order of the release's page.
-var checks = []check{}
+var checks = []check{
+	routesHavePlaceholders,
+}
 
 // Find returns the breaks that concern the cluster.
 func Find(c Cluster) []Break {

@@ -7,7 +7,7 @@ package gateway
 import (
 	"bytes"
 	"encoding/hex"
-	"slices"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -16,16 +16,24 @@ import (
 )
 
 // IsOpenPath compares the path as it was sent. An entry with a slash at its end opens everything below it.
-func IsOpenPath(entries []string, path []byte) bool {
-	isListed := slices.ContainsFunc(entries, func(entry string) bool {
-		return string(path) == entry || (strings.HasSuffix(entry, "/") && hasPrefix(path, entry))
-	})
-	if !isListed || isPlain(path) {
-		return isListed
+func IsOpenPath(entries []string, path []byte) bool { return findOpenPath(entries, path) != "" }
+
+// findOpenPath returns the longest entry that opens the path, without a slash at its end. It is empty if none does.
+func findOpenPath(entries []string, path []byte) (found string) {
+	for _, entry := range entries {
+		isListed := string(path) == entry || (strings.HasSuffix(entry, "/") && hasPrefix(path, entry))
+		if isListed && len(entry) > len(found) {
+			found = strings.TrimSuffix(entry, "/")
+		}
+	}
+	if found == "" || isPlain(path) {
+		return found
 	}
 
-	_, staysInFolder := decodeFully(string(path))
-	return staysInFolder
+	if _, staysInFolder := decodeFully(string(path)); !staysInFolder {
+		return ""
+	}
+	return found
 }
 
 func hasPrefix(path []byte, prefix string) bool {
@@ -46,29 +54,17 @@ func isPlain(path []byte) bool {
 	return true
 }
 
-// readLoosely returns the path as the most lenient server reads it, in any case. It returns false if some server could
-// read a path that is not on the way to that one.
-func readLoosely(path []byte) (loose []byte, ok bool) {
+// isClear returns false if some server could read a path in a way that readPath does not follow.
+func isClear(path []byte) bool {
 	if isPlain(path) {
-		return path, true
+		return true
 	}
 
 	// Tomcat drops ;parameters before it decodes a path, and other servers after that. They disagree about an encoded
 	// slash in a parameter.
 	decoded, staysInFolder := decodeFully(string(path))
 	hasEncodedSlash := strings.Count(decoded, "/") > bytes.Count(path, []byte("/"))
-	if !staysInFolder || (hasEncodedSlash && strings.ContainsAny(decoded, segmentEnds)) {
-		return nil, false
-	}
-
-	// The detour by upper case turns a dotless ı into i, as Java does when it ignores case.
-	for segment := range strings.SplitSeq(strings.ToLower(strings.ToUpper(decoded)), "/") {
-		name := strings.TrimRight(strings.TrimLeft(withoutParameters(segment), " +"), ". +")
-		if name != "" {
-			loose = append(append(loose, '/'), name...)
-		}
-	}
-	return loose, true
+	return staysInFolder && (!hasEncodedSlash || !strings.ContainsAny(decoded, segmentEnds))
 }
 
 // segmentEnds are the characters at which some servers stop reading a segment.
@@ -88,8 +84,8 @@ const maxDecodings = 4
 // that goes up. Some decode twice, take a backslash for a slash, drop ;parameters, end a path at a zero byte, or
 // normalize Unicode.
 func decodeFully(path string) (decoded string, staysInFolder bool) {
-	for range maxDecodings {
-		hasOddEscape := strings.Contains(path, `\`) || strings.Contains(strings.ToLower(path), "%u")
+	for round := range maxDecodings {
+		hasOddEscape := strings.Contains(path, `\`) || unicodeEscape.MatchString(path)
 		if hasOddEscape || !utf8.ValidString(path) || strings.ContainsFunc(path, unicode.IsControl) {
 			return "", false
 		}
@@ -101,14 +97,38 @@ func decodeFully(path string) (decoded string, staysInFolder bool) {
 			}
 		}
 
-		decoded = norm.NFKC.String(string(appendDecoded(nil, []byte(path))))
-		if decoded == path {
+		decoded = string(appendDecoded(nil, []byte(path)))
+		if round > 0 {
+			decoded = withoutStrayBytes(decoded)
+		}
+		if decoded = norm.NFKC.String(decoded); decoded == path {
 			return decoded, true
 		}
 
 		path = decoded
 	}
 	return "", false
+}
+
+// unicodeEscape is an escape that IIS decodes.
+var unicodeEscape = regexp.MustCompile(`%[uU][[:xdigit:]]{4}`)
+
+// withoutStrayBytes removes the bytes that appear when a text such as 20%cashback is decoded once too often. A server
+// keeps, replaces or drops such a byte, and only dropping it can make another path. It leaves the bytes that can do
+// more: those that end a text or a line, and overlong UTF-8, which can spell a dot.
+func withoutStrayBytes(text string) string {
+	var kept []byte
+	for text != "" {
+		c, size := utf8.DecodeRuneInString(text)
+		isLoneByte := c == utf8.RuneError && size == 1 && (len(text) == 1 || utf8.RuneStart(text[1]))
+		isInert := unicode.IsControl(c) && c != 0 && c != '\n' && c != '\r'
+		if !isLoneByte && !isInert {
+			kept = append(kept, text[:size]...)
+		}
+
+		text = text[size:]
+	}
+	return string(kept)
 }
 
 // appendDecoded leaves a percent sign that begins no escape as it is, as lenient servers do.

@@ -11,7 +11,7 @@ var someOpenPaths = []string{"/api/", "/health"}
 
 func TestOpenPathSpellings(t *testing.T) {
 	for want, paths := range map[bool][]string{
-		true: {"/health", "/api/", "/api/a/b.json", "/api/.well-known/a..b", "/api/group%2Fproject", "/api/100%25", "/api/caf%C3%A9", "/api/a;v=1", "/api//a"},
+		true: {"/health", "/api/", "/api/a/b.json", "/api/.well-known/a..b", "/api/group%2Fproject", "/api/100%25", "/api/caf%C3%A9", "/api/a;v=1", "/api//a", "/api/20%25cashback"},
 		false: {
 			"", "/", "/api", "/apis/", "/API/", "//api/", "/%61pi/", "/health/", "/healthz", "/health;a",
 			"/api/..", "/api/./../a", "/api/%2e%2E/a", "/api/..%2Fa", "/api%2F../a", "/api/%252e%252e/a", "/api/%25252525252e/a", "/api/%%32%65%%32%65/a",

@@ -13,6 +13,8 @@ type Request struct {
 	Method, URI []byte
 	// HasOverride says that a header could make the API's server use another method or path.
 	HasOverride bool
+	// PlaceholdersAreText is set until the cluster has iam.RoutesHavePlaceholders.
+	PlaceholdersAreText bool
 }
 
 // IsOpen tells whether the request needs no token.
@@ -21,7 +23,7 @@ func (r Request) IsOpen(api *iam.Client) bool {
 	if !api.Active || r.HasOverride || len(r.Method) == 0 {
 		return false
 	}
-	if IsOpenPath(api.OpenPaths, path) {
+	if open := findOpenPath(api.OpenPaths, path); open != "" && r.replacesRoutes(open, path, api.Routes) {
 		return !overridesMethod(query)
 	}
 	if string(r.Method) != "OPTIONS" {
@@ -33,6 +35,25 @@ func (r Request) IsOpen(api *iam.Client) bool {
 	needed, err := r.appendRoutes(nil, api.Routes)
 	needsToken := func(route *iam.Route) bool { return route.Method != "OPTIONS" || route.Scope != "" }
 	return err == nil && len(needed) > 0 && !slices.ContainsFunc(needed, needsToken)
+}
+
+// replacesRoutes tells whether an open path replaces every route that a server might take the request for.
+func (r Request) replacesRoutes(open string, path []byte, routes []iam.Route) bool {
+	if len(routes) == 0 {
+		return true
+	}
+
+	var onStack [8]*iam.Route
+	m, fits := r.matcher(path)
+	remains := func(route *iam.Route) bool { return !isWithin(open, route.Path) }
+	return fits && !slices.ContainsFunc(m.appendPossible(onStack[:0], routes), remains)
+}
+
+func (r Request) matcher(path []byte) (m matcher, fits bool) {
+	m.readings, fits = readPath(path)
+	m.method = r.Method
+	m.placeholdersAreText = r.PlaceholdersAreText
+	return m, fits
 }
 
 // Check refuses a request that the API's routes don't allow to a token with these scopes.
@@ -57,8 +78,7 @@ func (r Request) appendRoutes(needed []*iam.Route, routes []iam.Route) ([]*iam.R
 			"another method or path, such as X-HTTP-Method-Override, X-Original-URL or _method. Send it without that.")
 	}
 
-	loose, isClear := readLoosely(path)
-	if !isClear {
+	if !isClear(path) {
 		return nil, refuse("ambiguous_path", "Servers disagree about the meaning of this path. A path must not have "+
 			"the segment . or .., a backslash, a control character, invalid UTF-8, or both a semicolon and %2F.")
 	}
@@ -75,73 +95,26 @@ func (r Request) appendRoutes(needed []*iam.Route, routes []iam.Route) ([]*iam.R
 		return nil, refuse("no_route", "The request's method must be in upper case.")
 	}
 
-	if needed = appendMatches(needed, routes, r.Method, path, loose); len(needed) == 0 {
-		return nil, refuse("no_route", "The API has no route for this method and path. "+
-			"An administrator can add one with: keystone client update API --add-route \"METHOD PATH=SCOPE\"")
+	m, fits := r.matcher(path)
+	if !fits {
+		return nil, refuse("ambiguous_path", "The path has too many segments to compare it with the API's routes.")
 	}
-	return needed, nil
+
+	needed = m.appendPossible(needed, routes)
+	switch {
+	case slices.ContainsFunc(needed, m.alwaysMatches):
+		return m.withoutReplaced(needed), nil
+	case slices.ContainsFunc(needed, m.matchesAsSent):
+		return nil, refuse("ambiguous_path", "Some servers read this path as one for which the API has no route, "+
+			"because it has a script's name, or a character such as %2F, ; or # in a placeholder. "+
+			"An administrator can add a route for a shorter path.")
+	}
+	return nil, refuse("no_route", "The API has no route for this method and path. "+
+		"An administrator can add one with: keystone client update API --add-route \"METHOD PATH=SCOPE\"")
 }
 
 func refuse(reason, message string) error {
 	return iam.Errorf(iam.Forbidden, "%s", message).RecordedAs(reason)
-}
-
-// appendMatches appends the longest route for the path as it was sent, and every longer one for its loose reading. A
-// server that only decodes, or only ignores case, ends up at a route between the two.
-func appendMatches(found []*iam.Route, routes []iam.Route, method, path, loose []byte) []*iam.Route {
-	wanted := method
-	if string(method) == "HEAD" {
-		wanted = []byte("GET")
-	}
-
-	asSent := -1 // the length of its route's path
-	for i := range routes {
-		route := &routes[i]
-		if !coversLoosely(route.Path, loose) || (route.Method != iam.AnyMethod && route.Method != string(wanted)) {
-			continue
-		}
-
-		if hasPrefix(path, route.Path) && (len(path) == len(route.Path) || path[len(route.Path)] == '/') {
-			asSent = max(asSent, len(route.Path))
-		}
-
-		twin := slices.IndexFunc(found, func(other *iam.Route) bool { return other.Path == route.Path })
-		if twin < 0 {
-			found = append(found, route)
-		} else if route.Method != iam.AnyMethod {
-			found[twin] = route
-		}
-	}
-
-	return slices.DeleteFunc(found, func(route *iam.Route) bool { return asSent < 0 || len(route.Path) < asSent })
-}
-
-// coversLoosely ignores case. It also ignores an ending, because Rails serves /admin.json as /admin.
-func coversLoosely(prefix string, path []byte) bool {
-	if len(path) < len(prefix) {
-		return false
-	}
-
-	rest := path[len(prefix):]
-	if len(rest) > 0 && rest[0] != '/' && (rest[0] != '.' || bytes.IndexByte(rest, '/') >= 0) {
-		return false
-	}
-
-	for i := len(prefix) - 1; i >= 0; i-- { // from the end, because the routes of an API begin alike
-		if toUpper(prefix[i]) != toUpper(path[i]) {
-			return false
-		}
-	}
-	return true
-}
-
-func isLowerCase(c byte) bool { return c >= 'a' && c <= 'z' }
-
-func toUpper(c byte) byte {
-	if isLowerCase(c) {
-		return c - 'a' + 'A'
-	}
-	return c
 }
 
 // overridesMethod tells whether a query has the parameter _method, by which Spring, Express and Laravel can change a

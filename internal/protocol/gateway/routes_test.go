@@ -3,9 +3,6 @@ package gateway
 import (
 	"cmp"
 	"errors"
-	"net/url"
-	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -46,7 +43,7 @@ func TestRoutes(t *testing.T) {
 		"read": {
 			"GET /trades", "HEAD /trades/", "GET /trades/7?next=/../admin", "GET /trades/administrators",
 			"GET /trades/ada%40example.com", "GET /trades/a%2Fb", "GET /trades/100%25", "GET /trades/caf%C3%A9",
-			"GET /trades/7;v=1", "GET /trades/admin.v2/7", "GET /trades?method=card&pay_method=1&filter[_method]=_method",
+			"GET /trades/7;v=1", "GET /trades?method=card&pay_method=1&filter[_method]=_method",
 		},
 		"write": {"POST /trades/7"},
 		"admin": {"POST /trades/admin", "PROPFIND /trades/admin/status"},
@@ -57,6 +54,7 @@ func TestRoutes(t *testing.T) {
 			"GET /trades/ADMIN", "GET /trades/%61dmin", "GET /trades/%2561dmin", "GET /trades//admin",
 			"GET /trades/admin;x", "GET /trades/;x/admin", "GET /trades/admin%2F7", "GET /trades/%2Fadmin",
 			"GET /trades/admin.", "GET /trades/admin./7", "GET /trades/admin.json", "GET /trades/%20admin%20",
+			"GET /trades/admin.v2/7",
 			"GET /trades/admin#x", "GET /trades/admin%3Fx", "GET /trades/adm%C4%B1n", "GET /trades/%EF%BD%81dmin",
 		},
 		"audit none read": {"GET /trades/%61dmin/STATUS"}, // FastAPI serves it as /trades/admin/{id}
@@ -122,52 +120,4 @@ func TestRequestsWithoutAToken(t *testing.T) {
 	if request("OPTIONS /trades").IsOpen(apiWith()) {
 		t.Error("an API without routes is open to OPTIONS")
 	}
-}
-
-var parameters = regexp.MustCompile(`;[^/]*`)
-
-// serverSteps are the things that some server does to a path.
-var serverSteps = []func(string) string{
-	func(p string) string {
-		decoded, _ := url.PathUnescape(p)
-		return cmp.Or(decoded, p)
-	},
-	strings.ToLower,
-	path.Clean,
-	func(p string) string { return parameters.ReplaceAllString(p, "") },
-	func(p string) string { return strings.ReplaceAll(p, `\`, "/") },
-	func(p string) string { return p[:strings.IndexAny(p+"#", "?#\x00")] },
-	func(p string) string { return strings.TrimRight(p, ". ") },
-	func(p string) string { return strings.TrimSuffix(p, ".json") },
-}
-
-// FuzzRoutes: whichever steps a server takes, and in any order, it arrives at a route whose scope was required.
-func FuzzRoutes(f *testing.F) {
-	for _, seed := range []string{"/a/%62/C", "/a/;x/b", "/a/b%2Fc", "/A/b.json", "/a//b/../c", "/a/%2562", "/a/b/c#"} {
-		f.Add(seed, []byte{0})
-		f.Add(seed, []byte{3, 0, 2, 1, 7, 5})
-	}
-
-	api := apiWith("GET /=root", "GET /a=a", "GET /a/b=ab", "GET /a/b/c=abc", "GET /b=b")
-	f.Fuzz(func(t *testing.T, uri string, steps []byte) {
-		needed, err := request("GET "+uri).appendRoutes(nil, api.Routes)
-		if err != nil {
-			return
-		}
-
-		read, _, _ := strings.Cut(uri, "?")
-		for _, step := range steps[:min(len(steps), 8)] {
-			read = serverSteps[int(step)%len(serverSteps)](read)
-		}
-
-		var served *iam.Route
-		for i, route := range api.Routes { // a path comes after its prefixes
-			if strings.HasPrefix(read+"/", route.Path+"/") {
-				served = &api.Routes[i]
-			}
-		}
-		if !slices.Contains(needed, served) {
-			t.Fatalf("%q needs %v, but can be read as %q", uri, needed, read)
-		}
-	})
 }

@@ -90,7 +90,7 @@ func testOlderSite(t *testing.T, old, today string) {
 
 	f.ship.stop()
 	f.ship.program = today
-	f.ship.start().process.Await("the upgraded site announces its format", func() bool { return f.exchange().Format == 2 })
+	f.ship.start().process.Await("the upgraded site announces its format", func() bool { return f.exchange().Format == 3 })
 	if shown = f.exchange(); len(shown.Warnings) > 0 || !fed("charts").IsActive {
 		t.Errorf("after the upgrade the center warns %q, and charts must be enabled", shown.Warnings)
 	}

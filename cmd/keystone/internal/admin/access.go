@@ -139,7 +139,7 @@ func accessFlags(f *pflag.FlagSet, o *api.ClientOptions) {
 	flags.StringArray(&o.OpenPaths, "open-path", "for a website or API behind a proxy: a path that needs no sign-in or token, such as /health; can be repeated. End it with a slash, as in /api/, to include everything below it")
 	flags.StringArray(&o.Routes, "route", "for an API behind a gateway: the scope that a method and a path need, as in "+
 		`"GET /trades=read:trades"; can be repeated. The method can be *, and =SCOPE can be left out. A route covers `+
-		"everything below its path. With routes, a request that matches none is refused")
+		"everything below its path, and {id} matches any one segment. With routes, a request that matches none is refused")
 	f.StringArray("claim", nil, `additional claim; can be repeated. To fill the claim from the user's data, write NAME=SOURCE, such as mail=email or policy=attributes.policy. `+
 		`For a fixed value, use JSON, such as 'tier={"value":"gold"}'`)
 

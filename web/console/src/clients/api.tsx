@@ -43,7 +43,7 @@ export function APIAudience({ client }: { client: Editable<Client> }) {
 const readRoutes = (entered: Entered) => ({ routes: entered.lines("routes"), open_paths: entered.lines("open_paths") });
 
 const aboutRoutes =
-	"One route per line: a method or *, a path, and optionally =SCOPE. A route covers everything below its path. " +
+	"One route per line: a method or *, a path, and optionally =SCOPE. A route covers everything below its path, and {id} matches any one segment. " +
 	"If there are routes, the gateway refuses a request that matches none. Routes don't apply to an API that checks tokens itself.";
 
 export function APIRoutes({ client }: { client: Editable<Client> }) {
