@@ -87,7 +87,7 @@ linters:
         linters: [forbidigo]
       - path: _test\.go$
         linters: [errcheck, errorlint, forbidigo, gosec, bodyclose]
-      - path: ^internal/test/test(bench|cluster|import|login|source|state)/
+      - path: ^internal/test/test(bench|cluster|import|login|node|source|state)/
         linters: [errcheck, errorlint, gosec, bodyclose]
 
 formatters:

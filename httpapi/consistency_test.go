@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
@@ -31,7 +32,10 @@ func (l *leased) read(_ context.Context, c lease.Consistency) (lease.Reading, er
 }
 
 func withLease(l *leased) option {
-	return func(c *httpapi.Config) { c.Cluster.(*oneNode).read = l.read }
+	return func(c *httpapi.Config) {
+		c.Cluster.(*oneNode).read = l.read
+		c.Leased = nil // the short path has tests of its own
+	}
 }
 
 // TestNothingIsReadWithoutALease: a node that cannot know answers nothing that could have been revoked, to
@@ -144,6 +148,7 @@ func TestRevokedTokenCannotAskToBeOverlooked(t *testing.T) {
 // TestReceipts: whoever took something away is told where that holds.
 func TestReceipts(t *testing.T) {
 	s := newStack(t)
+	s.log.ConfirmWith(fsm.Receipt{Confirmed: 2, Members: 3, Waited: 1500 * time.Microsecond})
 	for _, c := range []call{
 		{method: "POST", path: v1 + "/auth/revoke", json: `{"token":"` + s.other.AccessToken + `"}`, bearer: s.other.AccessToken},
 		{method: "POST", path: v1 + "/auth/logout", json: `{}`, bearer: s.user.AccessToken},
@@ -166,12 +171,12 @@ func TestReceipts(t *testing.T) {
 		t.Errorf("a login has a receipt: %s", a.body)
 	}
 
-	s.log.failWith(iam.Unavailable(time.Second, "Whether the change was made is not known."))
+	s.log.FailWith(iam.Unavailable(time.Second, "Whether the change was made is not known."))
 	if a := s.do(s.public, call{method: "POST", path: v1 + "/auth/logout", json: `{}`, bearer: s.admin.AccessToken}); a.status != 503 {
 		t.Errorf("what was not confirmed is answered with %d", a.status)
 	}
 
-	s.log.failWith(nil)
+	s.log.FailWith(nil)
 }
 
 // TestListsCatchUpOnce: a list shows what was just done on another node, and a distant node pays one round trip for it.
@@ -184,9 +189,9 @@ func TestListsCatchUpOnce(t *testing.T) {
 	f := func(client *http.Client, bearer string, want int64, paths ...string) {
 		t.Helper()
 		for _, path := range paths {
-			before := s.catchUps.Load()
+			before := s.log.CatchUps()
 			a := s.do(client, call{method: "GET", path: path, bearer: bearer})
-			if got := s.catchUps.Load() - before; a.status != 200 || got != want {
+			if got := s.log.CatchUps() - before; a.status != 200 || got != want {
 				t.Errorf("%s: status %d after %d catch-ups, want %d", path, a.status, got, want)
 			}
 		}

@@ -13,15 +13,12 @@ import (
 	"golang.org/x/crypto/scrypt"
 
 	"github.com/keystone-auth/keystone/httpapi"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 // TestAnonymousRequestsAreCheap: whatever somebody without credentials sends, reading and refusing it costs less of a
 // processor than one password hash, which is the unit in which limits and queues are thought out. It is the time of the
 // thread that counts, so other work on the machine does not.
 func TestAnonymousRequestsAreCheap(t *testing.T) {
-	need.FullRun(t, "measures many large requests")
-
 	if runtime.GOOS != "linux" {
 		t.Skip("asks Linux for the time of a thread")
 	}

@@ -295,6 +295,7 @@ func TestOneLineForEachSignIn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newDiagnosed(t)
+			s.asOperator(setSettings(`"KEYSTONE_AUDIT_REFRESHES":"all"`))
 			logins := func() (n uint64) {
 				for _, p := range get[api.Analytics](s.stack, call{method: "GET", path: v1 + "/admin/analytics"}.as(s.admin.AccessToken)).Points {
 					n += p.Logins

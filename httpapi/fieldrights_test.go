@@ -126,7 +126,7 @@ func checkOwnSpec[R state.Row, S any](s *stack, kind resource.Kind[R, S], keys .
 func TestNoDifferencesWriteNothing(t *testing.T) {
 	s := newStack(t)
 	hook, resources, root := s.configure(), s.server.OAuth.Resources, s.admin.AccessToken
-	before := s.log.fsm.Applied()
+	before := s.log.Applied()
 	checkOwnSpec(s, resources.Clients(), "orders", "wiki", "shop", "demo")
 	checkOwnSpec(s, resources.Roles(), "admin", "user")
 	checkOwnSpec(s, resources.Scopes(), "admin:users")
@@ -144,7 +144,7 @@ func TestNoDifferencesWriteNothing(t *testing.T) {
 	}
 
 	s.run([]scenario{{"no key for a refused client", post("/admin/clients", `{"name":"","token_algorithm":"EdDSA"}`).as(root), 422, nil, nil}})
-	if after := s.log.fsm.Applied(); after != before {
+	if after := s.log.Applied(); after != before {
 		t.Errorf("%d entries were written", after-before)
 	}
 }

@@ -3,111 +3,42 @@ package httpapi_test
 import (
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/hashicorp/raft"
 	"github.com/valyala/fasthttp/fasthttputil"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/httpapi/engine"
-	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/identity/accounts"
-	"github.com/keystone-auth/keystone/internal/identity/federation"
-	"github.com/keystone-auth/keystone/internal/identity/login"
-	"github.com/keystone-auth/keystone/internal/identity/mfa"
 	"github.com/keystone-auth/keystone/internal/lease"
-	"github.com/keystone-auth/keystone/internal/manage/resource"
-	"github.com/keystone-auth/keystone/internal/manage/site"
-	"github.com/keystone-auth/keystone/internal/notify/streams"
-	"github.com/keystone-auth/keystone/internal/ops/authority"
-	"github.com/keystone-auth/keystone/internal/ops/backup"
-	"github.com/keystone-auth/keystone/internal/ops/leader"
-	"github.com/keystone-auth/keystone/internal/protocol/hosted"
-	"github.com/keystone-auth/keystone/internal/protocol/oauth"
-	"github.com/keystone-auth/keystone/internal/protocol/signin"
-	"github.com/keystone-auth/keystone/internal/protocol/sshca"
+	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
-	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/state/audit"
-	"github.com/keystone-auth/keystone/internal/state/settings"
-	"github.com/keystone-auth/keystone/internal/state/vault"
 	"github.com/keystone-auth/keystone/internal/state/view"
-	"github.com/keystone-auth/keystone/internal/test/need"
-	"github.com/keystone-auth/keystone/internal/test/testwait"
-	"github.com/keystone-auth/keystone/internal/wire/outbound"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/store"
-	"github.com/keystone-auth/keystone/web/pages"
 )
 
-// loneLog is a Proposer without a cluster: it numbers the commands and applies them at once.
-type loneLog struct {
-	fsm *fsm.FSM
-
-	mu    sync.Mutex
-	index uint64
-	fail  error // instead of applying
-}
-
-func (l *loneLog) Propose(_ context.Context, origin fsm.Origin, cmd fsm.Command) (fsm.Result, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-
-	if l.fail != nil {
-		return fsm.Result{}, l.fail
-	}
-	if origin.RequestID.IsZero() {
-		origin.RequestID = iam.NewID()
-	}
-
-	entry, err := fsm.Encode(origin, iam.Now(), cmd)
-	if err != nil {
-		return fsm.Result{}, err
-	}
-
-	l.index++
-	answer := l.fsm.Apply(&raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: entry}).(fsm.Response)
-	if answer.Refusal != nil {
-		return fsm.Result{}, answer.Refusal
-	}
-	if answer.Revokes {
-		origin.Receipts.Add(&fsm.Receipt{Index: l.index, Confirmed: 2, Members: 3, Waited: 1500 * time.Microsecond})
-	}
-	return answer.Result, nil // however long a busy machine took: tests of deadlines use failWith
-}
-
-func (l *loneLog) failWith(err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.fail = err
-}
-
-// stack is a whole node but for its cluster, served from memory.
+// stack is a test node with some users and a client, served from memory.
 type stack struct {
-	catchUps atomic.Int64 // each would be a round trip to the leader
-
 	t        testing.TB
 	store    *store.Store
 	view     *view.View
-	log      *loneLog
+	node     *testnode.Node
+	log      *testnode.Log
 	audit    *audit.Log
 	server   *engine.Server
 	logged   *syncBuffer
-	leader   atomic.Pointer[string]
 	public   *http.Client
 	operator *http.Client
 
@@ -142,250 +73,64 @@ func adjust(c *httpapi.Config, change func(*iam.Settings)) {
 
 // newStack starts a node with an admin, two users and a confidential client.
 func newStack(t testing.TB, options ...option) *stack {
-	need.FullRun(t, "starts a whole server")
-	return newCoreStack(t, options...)
-}
-
-// newCoreStack is newStack for the few tests of the main requests, which make test runs too.
-func newCoreStack(t testing.TB, options ...option) *stack {
 	t.Helper()
 	if t, isTest := t.(*testing.T); isTest {
 		t.Parallel()
 	}
 
 	s := &stack{t: t, logged: new(syncBuffer)}
-	s.setLeader("n1")
-	c := s.build(t.TempDir())
-	for _, o := range options {
-		o(&c)
-	}
+	s.node = testnode.NewWith(t, testnode.Options{
+		Node: s.configureNode,
+		API:  func(c *httpapi.Config) { s.applyOptions(c, options) },
+	})
 
-	c.Resources = &resource.Service{
-		State:              c.State,
-		View:               c.View,
-		Federation:         c.Site.SignIn.Federation,
-		Streams:            c.Streams,
-		Vault:              c.Streams.Keys,
-		KeepKeyFor:         c.OAuth.KeepKeyFor,
-		AwaitRevocation:    c.OAuth.AwaitRevocation,
-		ServiceMetadataURL: c.Site.SignIn.ServiceMetadataURL,
-	}
-	c.Site.Resources = c.Resources
-
-	c.OAuth.Resources = c.Resources
-	c.Center = site.NewCenter()
-	c.Center.State, c.Center.Keys, c.Center.Now, c.Center.Applied = c.State, c.Streams.Keys, iam.Now, s.log.fsm.Applied
-	c.Follower, c.PendingSites = &site.Follower{
-		State:   c.State,
-		Keys:    c.Streams.Keys,
-		Now:     iam.Now,
-		Version: c.Version,
-	}, c.Center.Pending
-	if c.Limiter != nil {
-		t.Cleanup(c.Limiter.Windows.Close)
-	} else {
-		c.Limits = func() ratelimit.Set { return ratelimit.Set{} }
-	}
-
-	c.Login.Throttle = &login.Throttle{Limiter: c.Limiter, Limits: c.Limits}
-	c.State.Lease = c.Cluster.Read
-	s.server = httpapi.New(c)
+	s.log = s.node.Log
+	s.server = s.node.Server
+	s.store = s.server.Store
+	s.view = s.server.View
+	s.audit = s.server.Audit
 	s.public = s.serve(s.server.Serve)
 	s.operator = s.serve(s.server.ServeOperator)
-	t.Cleanup(func() {
-		if err := s.server.Shutdown(context.Background()); err != nil {
-			t.Errorf("shutdown: %v", err)
-		}
-	})
 
 	s.populate()
 	return s
 }
 
-func (s *stack) build(dir string) httpapi.Config {
-	t := s.t
-	st, err := store.Open(filepath.Join(dir, "state.db"))
-	must(t, err)
-	t.Cleanup(func() {
-		if err := errors.Join(st.Check(), st.Close()); err != nil {
-			t.Errorf("the state after the test: %v", err)
-		}
-	})
+func (s *stack) configureNode(c *node.Config) {
+	c.Name = "n1"
+	c.Version = "v0-test"
+	c.Logger = slog.New(slog.NewJSONHandler(s.logged, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	c.AuditEvery = time.Hour // tests flush the audit log themselves
+	c.Settings.URL = "http://keystone.test"
+	c.Settings.RefreshSeconds = 86400
+	c.Settings.Passwords.PreventReuse = 0
+}
 
-	shared := secret.NewClusterSecret()
-	sealer := secret.NewSealer(shared)
-	fatal := func(err error) { t.Errorf("fatal: %v", err) }
-	own := settings.Defaults()
-	own.Registration = iam.RegistrationOpen
-	own.RefreshSeconds, own.Passwords.PreventReuse, own.URL = 86400, 0, "http://keystone.test"
-	v, err := view.New(view.Config{Open: sealer.Open, Own: own, Fatal: fatal}, st)
-	must(t, err)
-	machine, err := fsm.New(fsm.Config{Store: st, Committed: v.Commit, Restored: func() { v.Reload(st) }, Fatal: fatal})
-	must(t, err)
-	s.store, s.view, s.log = st, v, &loneLog{fsm: machine}
-	hasher := secret.NewHasher(secret.HasherConfig{Params: secret.Params{MemoryKiB: 64, Passes: 1, Lanes: 1}})
-	replica := &state.State{Store: st, Proposer: s.log, CatchUp: state.SkipRepeats(func(context.Context) error {
-		s.catchUps.Add(1)
-		return nil
-	})}
-	people := &login.Service{
-		State:    replica,
-		Hasher:   hasher,
-		Now:      iam.Now,
-		Settings: v.Settings,
-		Limiter:  quorum.New(quorum.Config{Now: iam.Now}),
+func (s *stack) applyOptions(c *httpapi.Config, options []option) {
+	c.Cluster = &oneNode{
+		Cluster: c.Cluster,
+		leader:  c.Cluster.Leader,
+		current: c.Cluster.Current,
+		read:    c.Cluster.Read,
+		status:  c.Cluster.Status,
 	}
 
-	replica.AskOwner = people.FollowDirectory
-	web := secret.NewWebSealer(shared)
-	people.Passkeys = &mfa.Passkeys{State: replica, Settings: v.Settings, Web: web, Now: iam.Now}
-	s.addIDTokenKey(sealer)
-	s.settle(&leader.Jobs{
-		Store:       st,
-		Proposer:    s.log,
-		Sealer:      sealer,
-		AuditSigner: secret.NewAuditSigner(shared),
-		Now:         iam.Now,
-		Log:         slog.New(slog.DiscardHandler),
-		Every:       time.Millisecond,
-		Settings:    own,
-	})
-
-	s.audit = audit.New(audit.Config{
-		Store:    st,
-		Proposer: s.log,
-		Now:      iam.Now,
-		Logger:   slog.New(slog.DiscardHandler),
-		Every:    time.Hour,
-	})
-
-	t.Cleanup(func() { _ = s.audit.Close(context.Background()) }) // tests let proposals fail
-	people.Refused = s.audit.Refused
-	people.Web = web
-	people.Codes = &mfa.Codes{State: replica, Settings: v.Settings, Sealer: sealer, Now: iam.Now}
-	tokens := &oauth.Service{
-		State: replica,
-		View:  v,
-		Login: people,
-		Now:   iam.Now,
-		Seal:  sealer.Seal,
-		Web:   web,
-		AwaitRevocation: func(context.Context) (*fsm.Receipt, error) {
-			return &fsm.Receipt{Index: machine.Applied(), Confirmed: 1, Members: 1}, nil
-		},
+	c.State.Lease = c.Cluster.Read
+	for _, o := range options {
+		o(c)
 	}
 
-	return httpapi.Config{
-		Config: engine.Config{
-			State: replica,
-			Audit: s.audit,
-			OAuth: tokens,
-			Login: people,
-			View:  v,
-			Store: st,
-			Cluster: &oneNode{
-				leader:  func() string { return *s.leader.Load() },
-				applied: machine.Applied,
-				current: func() bool { return true },
-				read: func(context.Context, lease.Consistency) (lease.Reading, error) {
-					return lease.Reading{Index: machine.Applied()}, nil
-				},
-				status: func(context.Context) api.Cluster {
-					return api.Cluster{Leader: "n1", Term: 1, Nodes: []api.Node{{Name: "n1", ID: iam.NewID().String(), State: "alive"}}}
-				},
-			},
-			Logger: slog.New(slog.NewJSONHandler(s.logged, &slog.HandlerOptions{Level: slog.LevelDebug})),
-		},
-		Streams: &streams.Service{
-			State: replica,
-			View:  v,
-			Web:   outbound.New(outbound.Config{}),
-			Now:   iam.Now,
-			Log:   slog.New(slog.DiscardHandler),
-			Keys:  vault.Keys{State: replica, Sealer: sealer},
-		},
-		SSH: &sshca.Service{Keys: vault.Keys{State: replica, Sealer: sealer}, OAuth: tokens, Now: iam.Now},
-		Site: &hosted.Site{
-			Authority: &authority.Service{
-				Keys:     vault.Keys{State: replica, Sealer: sealer},
-				Now:      iam.Now,
-				Settings: v.Settings,
-				Bound:    func() (none authority.Addresses) { return none },
-			},
-			SignIn: &signin.Service{
-				State:    replica,
-				View:     v,
-				Login:    people,
-				Accounts: accounts.New(people),
-				OAuth:    tokens,
-				Web:      web,
-				Now:      iam.Now,
-				Federation: &federation.Service{
-					Web: outbound.New(outbound.Config{}), Now: iam.Now,
-					Keys: vault.Keys{State: replica, Sealer: sealer},
-				},
-			},
-			State:     replica,
-			Login:     people,
-			Accounts:  accounts.New(people),
-			Settings:  v.Settings,
-			Languages: pages.Builtin(),
-			Now:       iam.Now,
-			Log:       slog.New(slog.NewJSONHandler(s.logged, nil)),
-		},
-		Hasher:  hasher,
-		Backup:  s.openBackup(shared, dir),
-		Version: "v0-test",
-		Node:    "n1",
+	if c.Limiter != nil {
+		s.t.Cleanup(c.Limiter.Windows.Close)
+		c.Login.Throttle.Limiter = c.Limiter
+		c.Login.Throttle.Limits = c.Limits
 	}
 }
 
-// openBackup makes copies of the state, as a node does.
-func (s *stack) openBackup(signer secret.ClusterSecret, dir string) func(string) (io.ReadCloser, int64, error) {
-	source := &backup.Source{
-		Now:       iam.Now,
-		Store:     s.store,
-		Folder:    dir,
-		ClusterID: iam.NewID().String,
-		Secrets:   func() []secret.ClusterSecret { return []secret.ClusterSecret{signer} },
-		Node:      "n1",
-	}
-
-	return func(passphrase string) (io.ReadCloser, int64, error) {
-		if passphrase != "" {
-			d, err := source.OpenDownload(passphrase)
-			if err != nil {
-				return nil, 0, err
-			}
-			return d, d.Size, nil
-		}
-
-		a, err := source.Open()
-		if err != nil {
-			return nil, 0, err
-		}
-		return a, a.Size, nil
-	}
-}
-
-// settle runs the leader's duties until there is a key to sign with.
-func (s *stack) settle(duties *leader.Jobs) {
-	testwait.Until(s.t, "a signing key", func() bool {
-		_ = duties.Round(context.Background()) // as in a node, the next round repeats what has failed
-		_, _, ok := s.view.Keys().Signer(iam.Now())
-		return ok
-	})
-}
-
-func (s *stack) setLeader(name string) { s.leader.Store(&name) }
-
+// serve returns a client whose connections reach a method of the server.
 func (s *stack) serve(serve func(net.Listener) error) *http.Client {
 	l := fasthttputil.NewInmemoryListener()
-	go func() { // ends with the server's Shutdown, which closes the listener
-		if err := serve(l); err != nil {
-			s.t.Errorf("serve: %v", err)
-		}
-	}()
+	s.node.Serve(l, serve)
 
 	transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return l.Dial() }}
 	s.t.Cleanup(transport.CloseIdleConnections)
@@ -583,23 +328,17 @@ func isPage(path string) bool {
 	return path == "/"
 }
 
-// oneNode is a cluster of one node. A test can replace what it answers.
+// oneNode is the test node's cluster, with answers that an option can replace.
 type oneNode struct {
-	engine.Cluster // nil: tests of members are in internal/test/testcluster
-	leader         func() string
-	applied        func() uint64
-	current        func() bool
-	read           func(context.Context, lease.Consistency) (lease.Reading, error)
-	status         func(context.Context) api.Cluster
+	engine.Cluster
+	leader  func() string
+	current func() bool
+	read    func(context.Context, lease.Consistency) (lease.Reading, error)
+	status  func(context.Context) api.Cluster
 }
 
-func (n *oneNode) Role() string                           { return "leader" }
 func (n *oneNode) Leader() string                         { return n.leader() }
-func (n *oneNode) Applied() uint64                        { return n.applied() }
 func (n *oneNode) Current() bool                          { return n.current() }
-func (n *oneNode) Trouble() error                         { return nil }
-func (n *oneNode) ReadOnly() bool                         { return false }
-func (n *oneNode) HasLease() bool                         { return true }
 func (n *oneNode) Status(ctx context.Context) api.Cluster { return n.status(ctx) }
 
 func (n *oneNode) Read(ctx context.Context, c lease.Consistency) (lease.Reading, error) {

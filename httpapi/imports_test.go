@@ -177,7 +177,7 @@ func TestImport(t *testing.T) {
 		t.Errorf("the client is %+v", client)
 	}
 	carol := get[api.User](s.stack, fetch("/admin/users/carol").as(s.admin.AccessToken))
-	if carol.ID != oldID(1) || !carol.CreatedAt.Equal(first.Users[0].CreatedAt) || strings.Join(carol.Roles, " ") != "clerk" || !carol.IsVerified {
+	if carol.ID != oldID(1) || !carol.CreatedAt.Equal(first.Users[0].CreatedAt) || strings.Join(carol.Roles, " ") != "clerk user" || !carol.IsVerified {
 		t.Errorf("carol is %+v", carol)
 	}
 

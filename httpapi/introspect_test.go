@@ -10,7 +10,7 @@ import (
 
 // TestIntrospectBatch: each token gets the answer that it gets alone, in the order of the request.
 func TestIntrospectBatch(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	revoked := get[api.TokenResponse](s, post("/auth/token", loginBody("alice", password)))
 	get[api.Message](s, post("/auth/revoke", `{"token":"`+revoked.AccessToken+`"}`).as(revoked.AccessToken))
 	tokens := []string{s.user.AccessToken, "garbage", revoked.AccessToken, s.service.AccessToken, s.user.AccessToken, ""}

@@ -105,9 +105,9 @@ func TestOnlyLoadTestsStayOutOfTheAnalytics(t *testing.T) {
 	signIn := func(name, pass string, overload error, want uint64) {
 		t.Helper()
 		before := counted()
-		s.log.failWith(overload)
+		s.log.FailWith(overload)
 		a := s.do(s.public, post("/auth/token", loginBody(name, pass)))
-		s.log.failWith(nil)
+		s.log.FailWith(nil)
 
 		if got := counted() - before; got != want {
 			t.Errorf("%s got the status %d, and was counted %d times", name, a.status, got)

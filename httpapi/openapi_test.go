@@ -13,12 +13,9 @@ import (
 
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/httpapi/engine"
-	"github.com/keystone-auth/keystone/internal/test/need"
 )
 
 func TestOpenAPIIsValid(t *testing.T) {
-	need.FullRun(t, "builds the whole OpenAPI document")
-
 	t.Parallel()
 	doc, err := loadDocument(httpapi.OpenAPI("v0-test"))
 	must(t, err)
@@ -29,8 +26,6 @@ func TestOpenAPIIsValid(t *testing.T) {
 }
 
 func TestOpenAPIIsDeterministic(t *testing.T) {
-	need.FullRun(t, "builds the whole OpenAPI document")
-
 	t.Parallel()
 	first := httpapi.OpenAPI("v1")
 	for range 20 {
@@ -126,8 +121,6 @@ func TestOpenAPIReferences(t *testing.T) {
 
 // TestOpenAPIExamples: every example of a body is one that its schema allows, without members that the schema does not name.
 func TestOpenAPIExamples(t *testing.T) {
-	need.FullRun(t, "builds the whole OpenAPI document")
-
 	t.Parallel()
 	doc, err := loadDocument(sealed(httpapi.OpenAPI("v0-test")))
 	must(t, err)

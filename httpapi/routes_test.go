@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -139,7 +140,7 @@ func TestInternalErrors(t *testing.T) {
 		t.Error("the log does not tell of the panic")
 	}
 
-	s.log.failWith(errors.New("write /data/state.db: no space left on device"))
+	s.log.FailWith(errors.New("write /data/state.db: no space left on device"))
 	a = s.do(s.public, post("/admin/scopes", `{"name":"x"}`).as(s.admin.AccessToken))
 	if a.status != 500 || strings.Contains(a.body, "state.db") {
 		t.Errorf("after an error of the disk: %d %s", a.status, a.body)
@@ -149,13 +150,13 @@ func TestInternalErrors(t *testing.T) {
 		t.Error("the log does not tell of the error")
 	}
 
-	s.log.failWith(iam.Unavailable(3*time.Second, "There is no leader."))
+	s.log.FailWith(iam.Unavailable(3*time.Second, "There is no leader."))
 	a = s.do(s.public, post("/auth/refresh", `{"refresh_token":"`+s.user.RefreshToken+`"}`))
 	if p := problem(t, a); a.status != 503 || a.header.Get("Retry-After") != "3" || p.RetryAfter != 3 {
 		t.Errorf("without a leader: %d %s", a.status, a.body)
 	}
 
-	s.log.failWith(fmt.Errorf("propose: %w", context.DeadlineExceeded))
+	s.log.FailWith(fmt.Errorf("propose: %w", context.DeadlineExceeded))
 	a = s.do(s.public, post("/auth/logout", "").as(s.user.AccessToken))
 	if a.status != 503 || a.header.Get("Retry-After") == "" {
 		t.Errorf("out of time: %d %s", a.status, a.body)
@@ -232,7 +233,11 @@ func TestUnreadableRequests(t *testing.T) {
 }
 
 func TestHealth(t *testing.T) {
-	s := newStack(t)
+	var leader atomic.Value
+	leader.Store("n1")
+	s := newStack(t, func(c *httpapi.Config) {
+		c.Cluster.(*oneNode).leader = func() string { return leader.Load().(string) }
+	})
 	s.run([]scenario{
 		{"healthy", call{
 			method: "GET",
@@ -242,7 +247,7 @@ func TestHealth(t *testing.T) {
 		{"live", call{method: "GET", path: "/health/live"}, 200, []string{`"status":"alive"`}, nil},
 	})
 
-	s.setLeader("")
+	leader.Store("")
 	s.run([]scenario{
 		{"without a leader", call{
 			method: "GET",

@@ -84,7 +84,7 @@ func (c call) sending(name, value string) call {
 }
 
 func TestLogin(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	wrong := []string{`"error":"invalid_grant"`}
 	s.run([]scenario{
 		{"by name", post("/auth/token", loginBody("ALICE", password)), 200, []string{`"token_type":"Bearer"`, `"refresh_token":"ksr_`, `"jti":"`, `"session_id":"`, `"expires_in":900`, `"scope":"read:profile write:profile"`}, nil},
@@ -107,7 +107,7 @@ func TestLogin(t *testing.T) {
 }
 
 func TestBodies(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	bad := []string{`"error":"invalid_request"`}
 	login := v1 + "/auth/token"
 	typed := func(contentType, body string) call {
@@ -153,7 +153,7 @@ func TestBodies(t *testing.T) {
 }
 
 func TestUnknownPathsAndMethods(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	s.run([]scenario{
 		{"nothing there", call{method: "GET", path: "/nothing"}, 404, []string{`"not_found"`}, nil},
 		{"nothing in the API", call{method: "GET", path: v1 + "/nope?token=secret"}, 404, nil, []string{"token=secret"}},
@@ -174,7 +174,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 }
 
 func TestServiceToken(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	secret := s.client.ClientSecret
 	body := func(more string) string {
 		return `{"client_id":"demo","client_secret":"` + secret + `"` + more + `}`
@@ -207,7 +207,7 @@ func TestServiceToken(t *testing.T) {
 }
 
 func TestStandardEndpoints(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	secret := s.client.ClientSecret
 	s.run([]scenario{
 		{"password", postForm("/oauth2/token", "grant_type=password&username=alice&password=Zx9%21kestrel-Moor"), 200, []string{`"access_token"`, `"refresh_token"`}, nil},
@@ -252,7 +252,7 @@ func TestStandardEndpoints(t *testing.T) {
 }
 
 func TestIntrospect(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	secret := s.client.ClientSecret
 	ask := func(raw string) call { return post("/auth/introspect", `{"token":"`+raw+`"}`) }
 	alive := []string{`"active":true`, `"token_type":"Bearer"`, `"sub":"`, `"jti":"` + s.user.TokenID + `"`, `"roles":["user"]`, `"sid":"` + s.user.SessionID + `"`, `"iss":"keystone-auth"`, `"auth_time":`, `"acr":"pwd","amr":["pwd"]`}
@@ -275,7 +275,7 @@ func TestIntrospect(t *testing.T) {
 }
 
 func TestPublicClientsMayNotIntrospect(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	if a := s.do(s.operator, post("/admin/clients", `{"client_id":"app","name":"App","client_type":"public"}`)); a.status != 201 || strings.Contains(a.body, "client_secret") {
 		t.Fatalf("a public client: %d %s", a.status, a.body)
 	}
@@ -286,7 +286,7 @@ func TestPublicClientsMayNotIntrospect(t *testing.T) {
 }
 
 func TestUsers(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	carol := `{"username":"carol","email":"carol@example.com","password":"` + password + `","first_name":"Carol","last_name":"Jones"}`
 	s.run([]scenario{
 		{"new", post("/users/register", carol), 201, []string{`"username":"carol"`, `"full_name":"Carol Jones"`, `"roles":["user"]`, `"scopes":["read:profile","write:profile"]`, `"is_active":true`, `"is_superuser":false`, `"last_login":null`}, []string{"hash"}},
@@ -327,7 +327,7 @@ func TestUsers(t *testing.T) {
 }
 
 func TestAdministration(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	admin := s.admin.AccessToken
 	for _, scope := range []string{"read:users", "read:stock", "admin:stock"} {
 		s.do(s.public, post("/admin/scopes", `{"name":"`+scope+`"}`).as(admin))

@@ -63,7 +63,7 @@ func BenchmarkSCIM(b *testing.B) {
 
 func (s *stack) fillForSCIM(group string) {
 	huge, _ := iam.ParseID(group)
-	_, err := s.log.fsm.Store.Update(func(tx *store.Tx) error {
+	_, err := s.store.Update(func(tx *store.Tx) error {
 		role, _ := tx.RoleByName(iam.RoleUser)
 		for i := range *scimUsers {
 			name := fmt.Sprint("person", i)

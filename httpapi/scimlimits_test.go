@@ -90,13 +90,13 @@ func TestADirectorysChangesAreLimited(t *testing.T) {
 		{"a person's deletion", "DELETE", "/Users/" + deleted, "", 204, nil, nil},
 	})
 
-	before := s.log.fsm.Applied()
+	before := s.log.Applied()
 	acme.run([]step{
 		{"the disabling again", "PATCH", "/Users/" + leaver, disable, 200, []string{`"active":false`}, nil},
 		{"a leaver's name", "PATCH", "/Users/" + leaver, strings.Replace(disableAndRename, "Left", "X", 1), 429, nil, nil},
 		{"the removal again", "PATCH", sales, membersPatch("remove", everybody), 204, nil, nil},
 	})
-	if commands := s.log.fsm.Applied() - before; commands != 0 {
+	if commands := s.log.Applied() - before; commands != 0 {
 		t.Errorf("requests that end nothing have written %d commands", commands)
 	}
 

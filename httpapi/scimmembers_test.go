@@ -134,7 +134,7 @@ func TestRefusedListsStillRemoveLeavers(t *testing.T) {
 			r.check(push{"outdated", "bob", "PUT", r.whole("renamed", "root"), 412, "bob"}, outdated...)
 			r.check(push{"outdated and refused", "bob", "PUT", team("deleted"), 400, "bob"}, outdated...)
 
-			r.log.failWith(iam.Unavailable(time.Second, "There is no leader."))
+			r.log.FailWith(iam.Unavailable(time.Second, "There is no leader."))
 			if a := r.send("PUT", "/Groups/"+r.ids["team"], team("root")); a.status != 503 {
 				t.Errorf("a removal that fails: got %d, want 503: %s", a.status, a.body)
 			}

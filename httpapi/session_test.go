@@ -13,7 +13,7 @@ import (
 )
 
 func TestRefresh(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	body := func(raw string) string { return `{"refresh_token":"` + raw + `"}` }
 	next := get[api.TokenResponse](s, post("/auth/refresh", body(s.user.RefreshToken)))
 	if next.RefreshToken == s.user.RefreshToken || next.SessionID != s.user.SessionID || next.TokenID == s.user.TokenID {
@@ -42,7 +42,7 @@ func TestRefresh(t *testing.T) {
 }
 
 func TestRevoke(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	revoke := func(raw string) call { return post("/auth/revoke", `{"token":"`+raw+`"}`) }
 	done := []string{`{"message":"Token revoked successfully","effective":{`}
 	s.run([]scenario{
@@ -75,7 +75,7 @@ func TestRevoke(t *testing.T) {
 }
 
 func TestLogout(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	second := get[api.TokenResponse](s, post("/auth/token", loginBody("alice", password)))
 	third := get[api.TokenResponse](s, post("/auth/token", loginBody("alice", password)))
 	s.run([]scenario{
@@ -106,7 +106,7 @@ func TestLogout(t *testing.T) {
 }
 
 func TestSessions(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	second := get[api.TokenResponse](s, post("/auth/token", loginBody("alice", password)).sending("User-Agent", "phone"))
 	list := get[api.Sessions](s, call{method: "GET", path: v1 + "/sessions", bearer: second.AccessToken})
 	if list.Total != 2 || len(list.Sessions) != 2 || list.Number != 1 || list.PerPage != 20 || list.Pages != 1 || list.NextCursor != nil {
@@ -172,7 +172,7 @@ func TestSessions(t *testing.T) {
 // there is such an account.
 func TestLockedNames(t *testing.T) {
 	outbox, mail := withMail(t)
-	s := newCoreStack(t, mail)
+	s := newStack(t, mail)
 	said := map[string]string{}
 	for _, name := range []string{"alice", "ALICE@example.com", "nobody", "nobody@example.com", "Zo\u00eb"} {
 		for range 5 {
@@ -215,7 +215,7 @@ func TestLockedNames(t *testing.T) {
 
 // TestKeyOfTwoDevices: two devices of one person may use the same idempotency key, and each is logged out.
 func TestKeyOfTwoDevices(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	second := get[api.TokenResponse](s, post("/auth/token", loginBody("alice", password)))
 	for name, token := range map[string]string{"first": s.user.AccessToken, "second": second.AccessToken} {
 		a := s.do(s.public, post("/auth/logout", "").as(token).sending("Idempotency-Key", "logout"))
@@ -227,7 +227,7 @@ func TestKeyOfTwoDevices(t *testing.T) {
 
 // TestLockDownUnderTheSameKey: a lock-down that was undone meanwhile is not said to be in force because its key is known.
 func TestLockDownUnderTheSameKey(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	s.makeClient(`{"client_id":"shop","name":"Shop"}`)
 
 	for _, who := range []struct {
@@ -261,7 +261,7 @@ func TestLockDownUnderTheSameKey(t *testing.T) {
 // TestIdempotencyKey: a retry is answered with the first outcome, and a key that is used again for
 // another request does not hide it.
 func TestIdempotencyKey(t *testing.T) {
-	s := newCoreStack(t)
+	s := newStack(t)
 	carol := post("/users/register", `{"username":"carol","email":"carol@example.com","password":"`+password+`"}`)
 	first := get[api.User](s, carol.sending("Idempotency-Key", "k1"))
 	if again := get[api.User](s, carol.sending("Idempotency-Key", "k1")); again.ID != first.ID {

@@ -26,7 +26,6 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 )
 
@@ -46,7 +45,7 @@ func newShortStack(t testing.TB, secure bool, options ...option) *shortStack {
 	s.stack = newStack(t, append(options, func(c *httpapi.Config) {
 		node := c.Cluster.(*oneNode)
 		reading := func() lease.Reading {
-			return lease.Reading{Index: node.applied(), Day: iam.Now().Sub(0) + time.Duration(s.late.Load())}
+			return lease.Reading{Index: node.Applied(), Day: iam.Now().Sub(0) + time.Duration(s.late.Load())}
 		}
 
 		node.read = func(context.Context, lease.Consistency) (lease.Reading, error) {
@@ -374,8 +373,6 @@ func TestShortPathKeepsTheOrder(t *testing.T) {
 
 // TestShortPathCutsOffSlowClients: a request that stops halfway has the ten seconds of any other, not the minutes of an idle connection.
 func TestShortPathCutsOffSlowClients(t *testing.T) {
-	need.FullRun(t, "waits for a timeout")
-
 	s := newShortStack(t, false)
 	l, request := s.open(), about(s.user, basicHeader(s.client))
 	l.ask(request)

@@ -59,7 +59,7 @@ func TestPreviewOfChangesToPeople(t *testing.T) {
 
 	s.makeApplication("shop", "")
 	s.asOperator(patch("/admin/clients/shop", `{"allowed_groups":["Sales"]}`))
-	before := s.log.fsm.Applied()
+	before := s.log.Applied()
 
 	for body, want := range map[string]string{ // sign-in, applications, rights, signed out, second factor, refused, names
 		`"kind":"user","name":"bob","change":{"is_active":false}`:                     "1 map[shop:1] 0 1 0 0 [bob]",
@@ -95,7 +95,7 @@ func TestPreviewOfChangesToPeople(t *testing.T) {
 		}
 	}
 
-	if s.log.fsm.Applied() != before || !s.active(s.other.AccessToken) {
+	if s.log.Applied() != before || !s.active(s.other.AccessToken) {
 		t.Error("a preview has changed something")
 	}
 

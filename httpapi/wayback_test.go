@@ -165,9 +165,9 @@ var detours = map[string]struct {
 		d.thirdParty()
 		d.begin(0)
 		d.logIn()
-		d.log.failWith(iam.Unavailable(time.Second, "There is no leader."))
+		d.log.FailWith(iam.Unavailable(time.Second, "There is no leader."))
 		d.Submit(`value="allow"`, "answer", "allow").Follow("error-restart")
-		d.log.failWith(nil)
+		d.log.FailWith(nil)
 	}, atHome},
 	"an old logout without a token": {func(d detour) {
 		d.begin(0)

@@ -18,19 +18,25 @@ import (
 // HTTPSRootFile is where a node with automatic HTTPS keeps a copy of the root certificate, for programs on its machine.
 func HTTPSRootFile(dataDir string) string { return filepath.Join(dataDir, "https-ca.crt") }
 
-func (n *Node) newAuthority(keys vault.Keys, settings func() iam.Settings) *authority.Service {
-	advertised, _, _ := net.SplitHostPort(n.config.Advertise)
-	s := &authority.Service{
+func (s *Services) newAuthority(keys vault.Keys) *authority.Service {
+	advertised, _, _ := net.SplitHostPort(s.config.Advertise)
+	return &authority.Service{
 		Keys:       keys,
-		Now:        n.cluster.Now,
-		Settings:   settings,
+		Now:        s.log.Now,
+		Settings:   s.view.Settings,
 		Base:       certs.ServerConfig(nil),
-		Bound:      n.Protocols,
-		Hosts:      n.config.ListenerHosts,
+		Bound:      func() (none authority.Addresses) { return none },
+		Hosts:      s.config.ListenerHosts,
 		Advertised: advertised,
-		Published:  n.config.Published,
-		Members:    n.cluster.Addresses,
+		Published:  s.config.Published,
+		Members:    s.log.Addresses,
 	}
+}
+
+// connectAuthority tells the certificate authority about the node's listeners, and about the other nodes.
+func (n *Node) connectAuthority() {
+	s := n.authority
+	s.Bound = n.Protocols
 	if n.cert != nil {
 		s.Own = n.cert
 	}
@@ -50,12 +56,11 @@ func (n *Node) newAuthority(keys vault.Keys, settings func() iam.Settings) *auth
 			n.config.Logger.Warn("can't save the root certificate, so commands with --url need --ca", "error", err)
 		}
 	}
-	return s
 }
 
 // outboundAuthorities returns the roots that the node trusts for its own connections, besides those of its machine.
-func (n *Node) outboundAuthorities(settings iam.Settings) string {
-	return authority.RootForOutbound(n.store, n.cluster.Now()) + settings.Authorities
+func (s *Services) outboundAuthorities(settings iam.Settings) string {
+	return authority.RootForOutbound(s.store, s.log.Now()) + settings.Authorities
 }
 
 // maintainAuthority creates the cluster's authority before the first client needs it, and keeps it up to date.

@@ -21,7 +21,6 @@ import (
 
 // startBackups creates the parts that back up this node's state, on request or on a schedule.
 func (n *Node) startBackups(secrets func() []secret.ClusterSecret, settled func() bool, settings func() iam.Settings) {
-	n.backups = n.backupSource(secrets)
 	n.safekeeper = &safekeeper{node: n, ledger: safekeeping.OpenLedger(n.folder.path), settled: settled}
 	n.safekeeper.adoptRestoredKit()
 	n.daily = n.dailyKeeper(secrets)
@@ -46,17 +45,17 @@ func (n *Node) startBackups(secrets func() []secret.ClusterSecret, settled func(
 	n.cluster.Lead(func(context.Context) { keeper.Wake() })
 }
 
-func (n *Node) backupSource(secrets func() []secret.ClusterSecret) *backup.Source {
+func (s *Services) backupSource(secrets func() []secret.ClusterSecret) *backup.Source {
 	return &backup.Source{
-		Store:     n.store,
-		Folder:    n.folder.snapshotPath(),
-		ClusterID: n.cluster.ClusterID,
+		Store:     s.store,
+		Folder:    s.folder.snapshotPath(),
+		ClusterID: s.log.ClusterID,
 		Secrets:   secrets,
-		Node:      n.config.Name,
-		Keystone:  n.config.Version,
-		Free:      n.spareRoom,
-		Now:       n.cluster.Now,
-		Members:   n.cluster.Members,
+		Node:      s.config.Name,
+		Keystone:  s.config.Version,
+		Free:      s.spareRoom,
+		Now:       s.log.Now,
+		Members:   s.log.Members,
 	}
 }
 
@@ -211,25 +210,25 @@ func (n *Node) keepBackups(ctx context.Context) {
 }
 
 // spareRoom returns how many bytes may be written to the data folder before the free space falls below Config.MinFree.
-func (n *Node) spareRoom() uint64 {
-	free, known := cluster.FreeBytes(n.folder.path)
+func (s *Services) spareRoom() uint64 {
+	free, known := cluster.FreeBytes(s.folder.path)
 	if !known {
 		return math.MaxUint64
 	}
-	return free - min(free, n.config.MinFree)
+	return free - min(free, s.config.MinFree)
 }
 
 // openBackup returns a backup of the state and its size. The backup is encrypted unless the passphrase is empty.
-func (n *Node) openBackup(passphrase string) (io.ReadCloser, int64, error) {
+func (s *Services) openBackup(passphrase string) (io.ReadCloser, int64, error) {
 	if passphrase != "" {
-		d, err := n.backups.OpenDownload(passphrase)
+		d, err := s.backups.OpenDownload(passphrase)
 		if err != nil {
 			return nil, 0, err
 		}
 		return d, d.Size, nil
 	}
 
-	a, err := n.backups.Open()
+	a, err := s.backups.Open()
 	if err != nil {
 		return nil, 0, err
 	}

@@ -10,18 +10,18 @@ import (
 
 // commitToView makes changes visible, and then tells the callers with a cache lease of them. The state machine counts the entries as
 // applied only afterwards, so nothing is confirmed before its notice exists.
-func (n *Node) commitToView(memory *view.View, changes []store.Change) {
-	if n.callers.Any() {
-		after := n.applied()
-		n.callers.Publish(after, memory.CommitWithNotice(changes, after))
+func (s *Services) commitToView(memory *view.View, changes []store.Change) {
+	if s.callers.Any() {
+		after := s.applied()
+		s.callers.Publish(after, memory.CommitWithNotice(changes, after))
 		return
 	}
 	memory.Commit(changes)
-	n.clearCallers() // the first caller may have arrived meanwhile
+	s.clearCallers() // the first caller may have arrived meanwhile
 }
 
 // clearCallers makes all callers empty their caches.
-func (n *Node) clearCallers() { n.callers.Publish(n.applied(), lease.Notice{Clear: true}) }
+func (s *Services) clearCallers() { s.callers.Publish(s.applied(), lease.Notice{Clear: true}) }
 
 var (
 	callersDesc      = prometheus.NewDesc("keystone_callers", "Number of services (callers) that this node currently allows to cache introspection answers.", nil, nil)

@@ -54,26 +54,46 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.continuous != nil && n.damage.Load() == nil {
 		n.continuous.SendLastBatch(ctx)
 	}
-	if n.mailer != nil {
-		n.mailer.Close()
-	}
-	if n.hasher != nil {
-		n.hasher.Close()
-	}
-	if n.quorum != nil {
-		n.quorum.Close()
-	}
+
+	n.stopWorkers()
 	if n.cluster != nil {
 		errs = append(errs, n.cluster.Close(ctx))
 	}
-	if n.windows != nil {
-		n.windows.Close()
+	return errors.Join(append(errs, n.release())...)
+}
+
+// Close stops the services that StartServices has started. Their API must have finished its requests.
+func (s *Services) Close(ctx context.Context) error {
+	s.flushAudit(ctx)
+	s.stopWorkers()
+	return s.release()
+}
+
+// stopWorkers ends the parts of the services that may still use the log.
+func (s *Services) stopWorkers() {
+	if s.mailer != nil {
+		s.mailer.Close()
 	}
-	if n.store != nil {
-		errs = append(errs, n.store.Close())
+	if s.hasher != nil {
+		s.hasher.Close()
 	}
-	if n.folder != nil {
-		errs = append(errs, n.folder.close())
+	if s.quorum != nil {
+		s.quorum.Close()
+	}
+}
+
+// release closes the parts that the log uses, and unlocks the data folder.
+func (s *Services) release() error {
+	if s.windows != nil {
+		s.windows.Close()
+	}
+
+	var errs []error
+	if s.store != nil {
+		errs = append(errs, s.store.Close())
+	}
+	if s.folder != nil {
+		errs = append(errs, s.folder.close())
 	}
 	return errors.Join(errs...)
 }
@@ -113,15 +133,15 @@ func (n *Node) drain(ctx context.Context) error {
 
 // flushAudit writes the pending sign-ins and refusals to the audit log, while this node can still reach the others. It
 // has a short timeout, because no node is left to record them if the whole cluster is being stopped.
-func (n *Node) flushAudit(ctx context.Context) {
+func (s *Services) flushAudit(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 
-	if err := n.login.Close(ctx); err != nil {
-		n.config.Logger.Warn("cannot record the last LDAP and RADIUS sign-ins in the audit log", "error", err)
+	if err := s.login.Close(ctx); err != nil {
+		s.config.Logger.Warn("cannot record the last LDAP and RADIUS sign-ins in the audit log", "error", err)
 	}
-	if err := n.audit.Close(ctx); err != nil {
-		n.config.Logger.Warn("cannot record the last refused requests in the audit log", "error", err,
+	if err := s.audit.Close(ctx); err != nil {
+		s.config.Logger.Warn("cannot record the last refused requests in the audit log", "error", err,
 			"detail", "This node is stopping and cannot write its pending audit entries, so the audit log may lack some requests that the node recently refused.")
 	}
 }

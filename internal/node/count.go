@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/lease"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
@@ -13,31 +12,33 @@ import (
 // limitsPath is where nodes ask each other about limits.
 const limitsPath = "/tally"
 
-// startLimiter sets up the limiter that counts requests and failed logins together with the other nodes.
-func (n *Node) startLimiter() {
-	if !n.config.NoLimits {
-		n.windows = ratelimit.NewLimiter(ratelimit.DefaultCallers)
+// startLimiter sets up the limiter that counts requests and failed logins, together with the peers that c names.
+func (s *Services) startLimiter(c quorum.Config) {
+	if !s.config.NoLimits {
+		s.windows = ratelimit.NewLimiter(ratelimit.DefaultCallers)
 	}
 
-	began := n.cluster.Now()
-	if n.folder.used { // its memory was lost with the last process; times of proofs are in whole seconds
-		began = began.Add(lease.MaxApart + time.Second)
+	c.Windows = s.windows
+	c.Deadline = s.config.Consult
+	c.Now = s.log.Now
+	c.Began = s.log.Now()
+	if s.folder.used { // its memory was lost with the last process; times of proofs are in whole seconds
+		c.Began = c.Began.Add(lease.MaxApart + time.Second)
 	}
 
-	n.quorum = quorum.New(quorum.Config{
-		Windows:   n.windows,
-		Now:       n.cluster.Now,
-		Began:     began,
+	s.quorum = quorum.New(c)
+}
+
+// limiterPeers tells the limiter how to reach the other nodes.
+func (n *Node) limiterPeers() quorum.Config {
+	return quorum.Config{
 		Self:      n.cluster.ID(),
 		Members:   n.cluster.Members,
-		Deadline:  n.config.Consult,
 		Voters:    n.cluster.VoterIDs,
 		Allowance: n.cluster.Allowance,
 		Ask: func(ctx context.Context, node string, b quorum.Batch) (r quorum.Replies, err error) {
 			err = n.cluster.Ask(ctx, node, limitsPath, b, &r)
 			return r, err
 		},
-	})
-
-	cluster.Offer(n.cluster, limitsPath, n.quorum.Answer)
+	}
 }

@@ -26,21 +26,22 @@ type hashingReport struct {
 	Condition secret.Condition
 }
 
-func (n *Node) startHasher() *secret.Hasher {
-	c := n.config.Hasher
-	c.Log = n.config.Logger
+func (s *Services) startHasher() *secret.Hasher {
+	c := s.config.Hasher
+	c.Log = s.config.Logger
 	c.Fallback = func(err error) {
 		c.Log.Warn("cannot start the processes for password hashing: logins will slow down other requests", "error", err)
 	}
 
-	n.hasher = secret.NewHasher(c)
+	s.hasher = secret.NewHasher(c)
 	if c.MemoryKiB > 0 {
-		confined.TakeMemoryFrom(n.hasher.Reserve)
+		confined.TakeMemoryFrom(s.hasher.Reserve)
 	}
 
-	cluster.Offer(n.cluster, hashingPath, n.hashingHere)
-	return n.hasher
+	return s.hasher
 }
+
+func (n *Node) offerHashing() { cluster.Offer(n.cluster, hashingPath, n.hashingHere) }
 
 func (n *Node) hashingHere(context.Context, bool) ([]hashingReport, error) {
 	serves := n.current.Load() && n.cluster.HasLease() && n.cluster.Trouble() == nil

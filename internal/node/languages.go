@@ -9,8 +9,8 @@ import (
 
 // languages returns the built-in languages, plus the operator's own. A faulty file is only logged, so that people can
 // still sign in.
-func (n *Node) languages() *pages.Languages {
-	folder, log := n.config.Languages, n.config.Logger
+func (s *Services) languages() *pages.Languages {
+	folder, log := s.config.Languages, s.config.Logger
 	if folder == "" {
 		return pages.Builtin()
 	}

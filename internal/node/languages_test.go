@@ -20,7 +20,7 @@ func TestLanguages(t *testing.T) {
 		"": {"de", ""}, folder: {"it", "SignIn.Title is missing"}, filepath.Join(folder, "none"): {"de", "KEYSTONE_LANGUAGES"},
 	} {
 		var logged bytes.Buffer
-		n := &Node{config: Config{Languages: path, Logger: slog.New(slog.NewTextHandler(&logged, nil))}}
+		n := &Services{config: Config{Languages: path, Logger: slog.New(slog.NewTextHandler(&logged, nil))}}
 		if tags := n.languages().Tags(); !slices.Contains(tags, want.tag) || !strings.Contains(logged.String(), want.logged) || want.logged == "" && logged.Len() > 0 {
 			t.Errorf("%q: %v, %s", path, tags, logged.String())
 		}

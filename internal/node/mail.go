@@ -11,21 +11,21 @@ import (
 )
 
 // startMailer starts the mailer. The node's own mail configuration takes precedence over the cluster's mail server.
-func (n *Node) startMailer(settings func() iam.Settings, keys vault.Keys) *mail.Mailer {
-	sender := n.config.Mail
+func (s *Services) startMailer(settings func() iam.Settings, keys vault.Keys) *mail.Mailer {
+	sender := s.config.Mail
 	switch own, isSMTP := sender.(mail.SMTP); {
-	case n.config.MailToLog:
-		n.config.Logger.Warn("KEYSTONE_MAIL_TO_LOG is set: anybody who reads this log can reset passwords")
-		sender = mail.LogSender{Log: n.config.Logger}
+	case s.config.MailToLog:
+		s.config.Logger.Warn("KEYSTONE_MAIL_TO_LOG is set: anybody who reads this log can reset passwords")
+		sender = mail.LogSender{Log: s.config.Logger}
 	case isSMTP && own.Config == nil:
-		own.Through, own.Token = n.web.WithoutGuard(), new(mail.Token)
+		own.Through, own.Token = s.web.WithoutGuard(), new(mail.Token)
 		sender = ownMailServer{own}
 	case sender == nil:
-		sender = clusterMailServer{settings, keys, n.web, new(mail.Token)}
+		sender = clusterMailServer{settings, keys, s.web, new(mail.Token)}
 	}
 
-	n.mailer = mail.NewMailer(sender, n.config.Logger)
-	return n.mailer
+	s.mailer = mail.NewMailer(sender, s.config.Logger)
+	return s.mailer
 }
 
 // spoolName is the folder for the emails that wait for the mail server.

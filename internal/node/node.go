@@ -4,11 +4,9 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -19,12 +17,9 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
-	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/disk/encryption"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
-	"github.com/keystone-auth/keystone/internal/identity/login"
-	"github.com/keystone-auth/keystone/internal/manage/site"
 	"github.com/keystone-auth/keystone/internal/node/addressguard"
 	"github.com/keystone-auth/keystone/internal/node/budget"
 	"github.com/keystone-auth/keystone/internal/node/compaction"
@@ -36,14 +31,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/certs"
 	"github.com/keystone-auth/keystone/internal/ops/continuous"
 	"github.com/keystone-auth/keystone/internal/ops/continuous/unsent"
-	"github.com/keystone-auth/keystone/internal/ops/leader"
 	"github.com/keystone-auth/keystone/internal/ops/support"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
-	"github.com/keystone-auth/keystone/internal/ratelimit"
-	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
-	"github.com/keystone-auth/keystone/internal/state/audit"
-	"github.com/keystone-auth/keystone/internal/state/events"
-	"github.com/keystone-auth/keystone/internal/state/view"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 	"github.com/keystone-auth/keystone/internal/wire/radius"
 	"github.com/keystone-auth/keystone/store"
@@ -172,46 +161,24 @@ type Config struct {
 	Fatal func(error)
 }
 
-// Node is a running node.
+// Node is a running node: the Services on top of a cluster, with the listeners and the background work.
 type Node struct {
-	config     Config
-	folder     *folder
-	secrets    *clusterSecrets
+	Services
+
 	http       net.Listener
 	mtls       net.Listener // nil: there is none
 	listeners  []listener
 	protocols  protocols
 	radius     atomic.Pointer[radius.Server] // nil: it is off
-	authority  *authority.Service
-	store      *store.Store
 	cluster    *cluster.Node
-	callers    *cluster.Callers
-	agreement  *agreement
 	server     *engine.Server
-	events     events.Hub
-	center     *site.Center
-	follower   *site.Follower
-	applied    func() uint64 // see fsm.FSM.Applied
-	proposals  *proposals
 	fences     prometheus.Histogram // how long revocations waited to be in force on all nodes
-	windows    *ratelimit.Limiter   // nil: no limits
-	quorum     *quorum.Limiter
-	current    atomic.Bool // whether this node has caught up with the cluster since it was started
-	failed     chan error  // see Failed
+	failed     chan error           // see Failed
 	emptied    chan struct{}
 	cert       certificate  // of the API; nil without TLS, or with automatic HTTPS
 	endCert    func()       // stops keeping cert up to date
 	challenges net.Listener // for ACME challenges over plain HTTP; nil: they come to the API's port
-	audit      *audit.Log
-	mailer     *mail.Mailer
-	texts      mail.Deliveries
-	hasher     *secret.Hasher
-	login      *login.Service
-	tokens     *oauth.Service
 	outbox     *outbox.Outbox
-	web        *outbound.Client // for requests to servers that administrators chose
-	strangers  *outbound.Client // for requests to all other servers
-	backups    *backup.Source
 	daily      *backup.Keeper
 	continuous *continuous.Service // nil: this node lacks the setting
 	unsent     *unsent.Log         // likewise
@@ -243,7 +210,6 @@ type Node struct {
 	endWatch func()       // ends watchData
 
 	endOwnerWatch func() // ends watchOwners
-	signed        signedTokens
 }
 
 // Start starts a node. It returns once the node listens, which is before the node is part of its cluster. An error is
@@ -263,12 +229,10 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 
 func startOnce(ctx context.Context, c Config) (*Node, error) {
 	n := &Node{
-		config:   c,
+		Services: Services{config: c},
 		given:    c,
 		failed:   make(chan error, 8),
 		emptied:  make(chan struct{}, 1),
-		center:   site.NewCenter(),
-		follower: new(site.Follower),
 	}
 
 	n.config.Fatal = n.fatal
@@ -297,14 +261,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		n.config.Logger.Warn(warning, "data", n.folder.path)
 	}
 
-	clusterSecret, others, err := n.folder.clusterSecret(n.config.Secret, n.config.first())
-	if err != nil {
-		return err
-	}
-
-	n.config.Previous = append(n.config.Previous, others...)
-	n.secrets = newClusterSecrets(clusterSecret, n.config.Previous)
-	if n.store, err = store.Open(n.folder.statePath()); err != nil {
+	if err := n.openStore(); err != nil {
 		return err
 	}
 	if err := n.recreateFilesIfEmptied(); err != nil {
@@ -320,8 +277,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 
-	n.store.SearchMemory = n.config.SearchMemory
-	if err := n.wire(ctx, clusterSecret); err != nil {
+	if err := n.wire(ctx); err != nil {
 		return err
 	}
 
@@ -336,45 +292,54 @@ func (n *Node) start(ctx context.Context) (err error) {
 func (c Config) first() bool { return len(c.Initial) == 0 && len(c.Join) == 0 }
 
 // wire creates the node's parts and connects them, from the disk upwards.
-func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) error {
-	c := n.config
-	sealer, marker := n.secrets.sealer, n.secrets.marker
-	memory, err := view.New(view.Config{
-		Open:      sealer.Open,
-		Marks:     token.Marks{Make: marker.Make, Check: marker.Check},
-		Own:       c.Settings,
-		Fatal:     c.Fatal,
-		Bytes:     int64(c.Memory.TokenCache()),
-		ReadIndex: func(ctx context.Context) error { return n.cluster.ReadIndex(ctx) },
-		Signed:    n.signed.add,
-		Behind:    func() bool { return !n.current.Load() },
-	}, n.store)
-	if err != nil {
-		return fmt.Errorf("the data in %s cannot be used: %w", c.DataDir, err)
-	}
-	awaitsApply := c.ApplyFile != "" && n.folder.awaitsFirstApply(memory.Settings().Version == 0)
-	n.agreement = &agreement{config: c, view: memory}
-	n.agreement.logWarnings()
-	machine, err := fsm.New(fsm.Config{
-		Store:     n.store,
-		Committed: n.committed(memory),
-		Fatal:     c.Fatal,
-		Restored: func() {
-			memory.Reload(n.store)
-			n.clearCallers()
-			n.agreement.logWarnings()
-			n.events.Reset()
-			n.center.Reload()
-		},
-	})
-	if err != nil {
+func (n *Node) wire(ctx context.Context) error {
+	if err := n.loadState(n.followChange); err != nil {
 		return err
 	}
+
+	awaitsApply := n.config.ApplyFile != "" && n.folder.awaitsFirstApply(n.view.Settings().Version == 0)
+	if err := n.startCluster(ctx); err != nil {
+		return err
+	}
+
+	services := n.connect(n.cluster, n.limiterPeers())
+	go func() {
+		if n.cluster.WaitReady(context.WithoutCancel(ctx)) == nil {
+			n.current.Store(true)
+			if !awaitsApply {
+				n.serves.Store(true)
+			}
+			_ = n.duties.WithdrawPublishedKeys(context.WithoutCancel(ctx)) // withdrawPublishedKeys tries again
+		}
+	}()
+
+	n.upgradeSaver.Store(backup.NewUpgradeSaver(n.backupSource(n.secrets.held), n.folder.path, n.config.Logger))
+	n.cluster.Lead(n.duties.Run)
+	cluster.Offer(n.cluster, limitsPath, n.quorum.Answer)
+	n.manageCertificate(n.secrets.sealer)
+	n.startBackups(n.secrets.held, n.duties.SecretSettled, n.view.Settings)
+	n.server = n.api(services)
+
+	n.lookAfterMachine(ctx, n.machine.Time)
+	n.recordUses(ctx)
+	n.shareSigned(ctx, n.view)
+	n.keepBackups(ctx)
+	n.watchData(ctx)
+	n.withdrawPublishedKeys(ctx, n.duties)
+	n.followSecretChange(ctx, n.duties.SecretSettled)
+	n.applyAtStart(ctx, n.view)
+	return nil
+}
+
+// startCluster starts Raft, which applies its log to the state machine from then on.
+func (n *Node) startCluster(ctx context.Context) error {
+	c := n.config
 	snapshots, err := fsm.NewSnapshots(n.store, n.folder.snapshotPath())
 	if err != nil {
 		return err
 	}
-	n.fences, n.applied, n.callers = newFenceHistogram(), machine.Applied, cluster.NewCallers(c.Timings, c.Clock)
+
+	n.fences = newFenceHistogram()
 	n.loadCompaction()
 	n.cluster, err = cluster.Start(ctx, cluster.Config{
 		Name:           c.Name,
@@ -393,17 +358,17 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 		LDAPURLs:       n.ldapURLs,
 		Certificate:    n.announcedCertificate,
 		Version:        c.Version,
-		Secret:         clusterSecret,
+		Secret:         n.secrets.held()[0],
 		Previous:       c.Previous,
 		HoldsUpgrades:  n.holdsUpgrades,
 		BeforeSwitch:   n.saveBeforeUpgrade,
 
-		CheckSecret:     memory.CheckKeys,
+		CheckSecret:     n.view.CheckKeys,
 		BeforeFounding:  n.checkKeyBeforeFounding,
 		Machine:         n.machineStatus,
 		Callers:         n.callers,
-		CacheLeases:     memory.HasCacheLeases(),
-		FSM:             machine,
+		CacheLeases:     n.view.HasCacheLeases(),
+		FSM:             n.machine,
 		Snapshots:       snapshots,
 		Logger:          c.Logger,
 		Fatal:           c.Fatal,
@@ -419,87 +384,19 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 		OtherSettings:   n.agreement.missing,
 		FenceWaited:     func(d time.Duration) { n.fences.Observe(d.Seconds()) },
 	})
-	if err != nil {
-		return err
-	}
-	n.proposals = measure(n.cluster)
-	duties := &leader.Jobs{
-		Store:         n.store,
-		Proposer:      n.proposals,
-		Sealer:        sealer,
-		Settings:      c.Settings,
-		SharedSecret:  c.SharedKey,
-		Every:         jobsEvery,
-		Now:           n.cluster.Now,
-		Log:           c.Logger,
-		AgreedVersion: n.cluster.AgreedVersion,
-		AuditSigner:   n.secrets.audit,
-		RSAKeys:       c.RSAKeys,
-
-		ImportDefaultRole:   !slices.Contains(c.Stated, "KEYSTONE_IMPORT_DEFAULT_ROLE"),
-		AuditRefreshesDaily: !slices.Contains(c.Stated, "KEYSTONE_AUDIT_REFRESHES"),
-	}
-	go func() {
-		if n.cluster.WaitReady(context.WithoutCancel(ctx)) == nil {
-			n.current.Store(true)
-			if !awaitsApply {
-				n.serves.Store(true)
-			}
-			_ = duties.WithdrawPublishedKeys(context.WithoutCancel(ctx)) // withdrawPublishedKeys tries again
-		}
-	}()
-	n.upgradeSaver.Store(backup.NewUpgradeSaver(n.backupSource(n.secrets.held), n.folder.path, c.Logger))
-	n.cluster.Lead(duties.Run)
-	way := c.Outbound
-	way.Cluster, way.Authorities = n.cluster.Addresses, func() string { return n.outboundAuthorities(memory.Settings()) }
-	n.web = outbound.New(way)
-	way.Public, way.Allow = true, nil // the operator's exceptions are meant only for chosen applications
-	n.strangers = outbound.New(way)
-	n.startLimiter()
-	n.manageCertificate(sealer)
-	n.startBackups(n.secrets.held, duties.SecretSettled, memory.Settings)
-	n.server = n.api(memory, sealer, n.secrets.web, duties)
-	n.lookAfterMachine(ctx, machine.Time)
-	n.recordUses(ctx)
-	n.shareSigned(ctx, memory)
-	n.keepBackups(ctx)
-	n.watchData(ctx)
-	n.withdrawPublishedKeys(ctx, duties)
-	n.followSecretChange(ctx, duties.SecretSettled)
-	n.applyAtStart(ctx, memory)
-	return nil
+	return err
 }
 
-// committed returns the hook that runs after each transaction.
-func (n *Node) committed(memory *view.View) func([]store.Change) {
-	c := n.config
-	return func(changes []store.Change) {
-		if c.Committed != nil {
-			c.Committed() // first, because a slow disk also delays the view
-		}
-
-		n.commitToView(memory, changes)
-		n.center.Commit(changes)
-		n.follower.Commit(changes)
-
-		for _, change := range changes {
-			switch row := change.Row.(type) {
-			case iam.Epoch:
-				c.Logger.Warn("a new epoch has begun: all earlier tokens and sessions are invalid", "epoch", row.Number, "reason", row.Reason)
-			case iam.Settings:
-				n.protocols.wake()
-				n.agreement.logWarnings()
-				n.wakeBackups()
-			case iam.KeyReplacement:
-				n.wakeBackups()
-			case iam.Center:
-				n.noticeEmptied(row)
-			case iam.AuditEntry:
-				if !change.Deleted {
-					n.events.Publish(row)
-				}
-			}
-		}
+// followChange wakes the background work that a committed change concerns.
+func (n *Node) followChange(change store.Change) {
+	switch row := change.Row.(type) {
+	case iam.Settings:
+		n.protocols.wake()
+		n.wakeBackups()
+	case iam.KeyReplacement:
+		n.wakeBackups()
+	case iam.Center:
+		n.noticeEmptied(row)
 	}
 }
 
@@ -549,12 +446,6 @@ func (n *Node) MTLS() string { return n.mtls.Addr().String() }
 
 // Cluster returns the node's part of the cluster.
 func (n *Node) Cluster() *cluster.Node { return n.cluster }
-
-// Login returns the service that signs people in on this node, over any protocol.
-func (n *Node) Login() *login.Service { return n.login }
-
-// Store returns the node's state, for reading.
-func (n *Node) Store() *store.Store { return n.store }
 
 // Failed delivers the error of a broken listener, cluster.ErrStuck, or an error for which IsDamage is true.
 func (n *Node) Failed() <-chan error { return n.failed }

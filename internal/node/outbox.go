@@ -5,12 +5,9 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/cluster"
-	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/notify/mail"
 	"github.com/keystone-auth/keystone/internal/notify/outbox"
 	"github.com/keystone-auth/keystone/internal/notify/streams"
-	"github.com/keystone-auth/keystone/internal/state"
-	"github.com/keystone-auth/keystone/internal/state/vault"
 	"github.com/keystone-auth/keystone/internal/state/view"
 )
 
@@ -31,16 +28,7 @@ func (n *Node) notifyApplications(memory *view.View) {
 }
 
 // sendStreams has the leader deliver events to the configured streams.
-func (n *Node) sendStreams(memory *view.View, replica *state.State, sealer *secret.Sealer) *streams.Service {
-	s := &streams.Service{
-		State: replica,
-		View:  memory,
-		Web:   n.web,
-		Now:   n.cluster.Now,
-		Log:   n.config.Logger,
-		Keys:  vault.Keys{State: replica, Sealer: sealer},
-	}
-
+func (n *Node) sendStreams(s *streams.Service) {
 	const problemsPath = "/delivery-problems"
 	cluster.Offer(n.cluster, problemsPath, s.OwnProblems)
 	s.AllProblems = func(ctx context.Context) []streams.Problem {
@@ -52,21 +40,20 @@ func (n *Node) sendStreams(memory *view.View, replica *state.State, sealer *secr
 	}
 
 	n.cluster.Lead(s.Run)
-	return s
 }
 
 // textMessages returns the sender that passes text messages to the operator's webhook, or nil if there is no webhook.
-func (n *Node) textMessages() *mail.SMS {
-	if n.config.SMS.URL == "" {
+func (s *Services) textMessages() *mail.SMS {
+	if s.config.SMS.URL == "" {
 		return nil
 	}
 
 	return &mail.SMS{
-		URL:        n.config.SMS.URL,
-		Secret:     n.config.SMS.Secret,
-		Deliveries: &n.texts,
-		Web:        n.web,
-		Now:        n.cluster.Now,
-		Log:        n.config.Logger,
+		URL:        s.config.SMS.URL,
+		Secret:     s.config.SMS.Secret,
+		Deliveries: &s.texts,
+		Web:        s.web,
+		Now:        s.log.Now,
+		Log:        s.config.Logger,
 	}
 }

@@ -21,7 +21,7 @@ func TestExistingClustersKeepTheirRegistration(t *testing.T) {
 		"before its settings spread": {&iam.Settings{Registration: iam.RegistrationOff}, nil, iam.RegistrationOff},
 		"stored":                     {&iam.Settings{Version: 7, Registration: iam.RegistrationOpen}, nil, iam.RegistrationOpen},
 	} {
-		n := &Node{store: teststate.New(t).Store, config: Config{Settings: settings.Defaults(), Stated: c.stated}}
+		n := &Services{store: teststate.New(t).Store, config: Config{Settings: settings.Defaults(), Stated: c.stated}}
 
 		var stored iam.Settings
 		if c.stored != nil {

@@ -5,23 +5,27 @@ import (
 )
 
 // connectSites lets this node be a center or a site. Both have followed the state since before the first log entry was applied.
-func (n *Node) connectSites(keys vault.Keys) {
-	c, f := n.center, n.follower
+func (s *Services) connectSites(keys vault.Keys) {
+	c, f := s.center, s.follower
 	c.State = keys.State
 	c.Keys = keys
-	c.Now = n.cluster.Now
-	c.Applied = n.applied
-	c.CheckDirectories = n.tokens.Login.CheckDirectories
-	if !n.config.NoLimits {
-		c.Limiter = n.quorum
+	c.Now = s.log.Now
+	c.Applied = s.applied
+	c.CheckDirectories = s.tokens.Login.CheckDirectories
+	if !s.config.NoLimits {
+		c.Limiter = s.quorum
 	}
 
 	f.State = keys.State
 	f.Keys = keys
-	f.Web = n.web
-	f.Now = n.cluster.Now
-	f.Log = n.config.Logger
-	f.Version = n.config.Version
-	f.DiskEncryption = n.weakestDiskEncryption
-	n.cluster.Lead(f.Run)
+	f.Web = s.web
+	f.Now = s.log.Now
+	f.Log = s.config.Logger
+	f.Version = s.config.Version
+}
+
+// followCenter has the leader of a site read its center's feed.
+func (n *Node) followCenter() {
+	n.follower.DiskEncryption = n.weakestDiskEncryption
+	n.cluster.Lead(n.follower.Run)
 }

@@ -91,6 +91,7 @@ var libraries = map[string][]string{
 	"importer/fill":                 {"github.com/jackc/pgx/v5"},
 	"internal/node":                 {anything},
 	"cmd":                           {anything},
+	"internal/test/testnode":        {"github.com/hashicorp/raft"},
 	"internal/test/teststate":       {"github.com/hashicorp/raft"},
 	"internal/ops/demo":             {"github.com/coreos/go-oidc/v3", "golang.org/x/oauth2", "github.com/a-h/templ"},
 	"internal/identity/mfa/softkey": {"github.com/fxamacker/cbor/v2"},

@@ -11,8 +11,6 @@ package testcluster
 import (
 	"context"
 	"fmt"
-	"io"
-	"log/slog"
 	"path/filepath"
 	"runtime/pprof"
 	"sync"
@@ -23,10 +21,9 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
-	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
-	"github.com/keystone-auth/keystone/internal/state/settings"
 	"github.com/keystone-auth/keystone/internal/test/need"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testport"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
@@ -83,22 +80,11 @@ func prepareNodes(t testing.TB, n int, change func(*node.Config)) *Cluster {
 	}
 
 	for _, peer := range initial {
-		config := node.Config{
-			Name:     peer.Name,
-			DataDir:  filepath.Join(dir, peer.Name),
-			HTTP:     FreeAddress(t),
-			Secret:   shared,
-			Timings:  cluster.Timings{Retry: 50 * time.Millisecond, Stabilisation: 100 * time.Millisecond},
-			Settings: settings.Defaults(),
-			NoLimits: true,
-			Hasher:   secret.HasherConfig{Params: secret.Params{MemoryKiB: 64, Passes: 1, Lanes: 1}, Queue: 1000},
-			Consult:  testwait.Patience,
-			RSAKeys:  pooledRSAKeys(t),
-			Version:  "test",
-			Logger:   slog.New(slog.NewTextHandler(io.Discard, nil)),
-			Fatal:    func(err error) { t.Errorf("%s stopped: %v", peer.Name, err) },
-		}
-		config.Settings.Registration = iam.RegistrationOpen // many tests make their users that way
+		config := testnode.Config(t, peer.Name, filepath.Join(dir, peer.Name))
+		config.HTTP = FreeAddress(t)
+		config.Secret = shared
+		config.Timings = cluster.Timings{Retry: 50 * time.Millisecond, Stabilisation: 100 * time.Millisecond}
+		config.Consult = testwait.Patience
 
 		if n > 1 {
 			config.Bind, config.Initial = peer.Address, initial
@@ -304,6 +290,9 @@ func (n *Node) Running() *node.Node {
 	defer n.mu.Unlock()
 	return n.run
 }
+
+// Store returns the state of the running node, for reading.
+func (n *Node) Store() *store.Store { return n.Running().Store() }
 
 // Client asks this node over HTTP, as everybody does.
 func (n *Node) Client() *client.Client { return n.dial("http://" + n.config.HTTP) }

@@ -1,4 +1,4 @@
-package testcluster
+package testnode
 
 import (
 	"crypto/rand"
