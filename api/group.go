@@ -86,6 +86,9 @@ type MembersRequest struct {
 	Until *time.Time `json:"until,omitzero"`
 	// If true, `until` shortens no existing membership.
 	KeepLonger bool `json:"keep_longer,omitzero"`
+	// If true, nobody is added. The members in `add` get an earlier end if theirs is later than `until`, or than the
+	// group allows.
+	OnlyShorten bool `json:"only_shorten,omitzero"`
 	// If true, the existing memberships of the people in `add` no longer expire. Leave `until` out.
 	Permanent bool `json:"permanent,omitzero"`
 	// Why the change is made, in at most 300 characters. The audit log keeps this text, even after the user is deleted.

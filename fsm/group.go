@@ -62,7 +62,7 @@ func (c *PutGroup) apply(tx *store.Tx, m Meta) (any, error) {
 
 // replaceGroup checks and writes a group. old is the zero group for a new one.
 func replaceGroup(tx *store.Tx, m Meta, old, g iam.Group) error {
-	if err := checkGroup(tx, old, g); err != nil {
+	if err := checkGroup(tx, m, old, g); err != nil {
 		return err
 	}
 
@@ -84,7 +84,7 @@ func replaceGroup(tx *store.Tx, m Meta, old, g iam.Group) error {
 	return nil
 }
 
-func checkGroup(tx *store.Tx, old, g iam.Group) error {
+func checkGroup(tx *store.Tx, m Meta, old, g iam.Group) error {
 	if err := g.Check(); err != nil { // an import may have merged it from two valid rows
 		return err
 	}
@@ -115,7 +115,15 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 			return err
 		}
 	}
-	return access.CheckLimitHolds(&tx.Reader, old, g)
+	return checkMembershipLimit(tx, m, old, g)
+}
+
+// checkMembershipLimit refuses a limit or a nesting after which a membership could outlast the limit.
+func checkMembershipLimit(tx *store.Tx, m Meta, old, g iam.Group) error {
+	if err := access.CheckLimitHolds(&tx.Reader, old, g); err != nil || !m.Version.Has(iam.LimitsHoldForPresentMembers) {
+		return err
+	}
+	return access.CheckMembersEndInTime(momentOf(tx, m), old, g)
 }
 
 // isUsedID tells whether a new group with that id would be taken for a role, or get the members of a deleted group.
@@ -240,6 +248,8 @@ type ChangeMembers struct {
 	Source iam.MembershipSource `cbor:"361,keyasint,omitempty"` // as in CreateUser
 	// KeepTerms leaves an active membership unchanged if its terms cover Until; see iam.MembershipTerms.Covers.
 	KeepTerms bool `cbor:"215,keyasint,omitempty"`
+	// OnlyShorten adds nobody. It brings forward the ends in Add that are later than Until or than the group allows.
+	OnlyShorten bool `cbor:"1900,keyasint,omitempty" since:"13"`
 	// Reason is why the actor makes the change. Only the audit log keeps it.
 	Reason string `cbor:"1760,keyasint,omitempty"`
 }
@@ -296,6 +306,8 @@ func (c *ChangeMembers) changeUsers(tx *store.Tx, m Meta, out *MembersOutcome) e
 		var err error
 		switch {
 		case !exists:
+		case i < len(c.Add) && c.OnlyShorten:
+			err = c.shortenMembership(tx, m, old, out)
 		case i < len(c.Add):
 			err = c.addMember(tx, m, old, out)
 		case slices.Contains(old.Groups, c.Group):
@@ -327,7 +339,7 @@ func (c *ChangeMembers) addMember(tx *store.Tx, m Meta, old iam.User, out *Membe
 	case terms.Until == c.Until, c.KeepTerms && terms.Covers(c.Until):
 		return nil
 	case terms.Source == iam.SourceProvider:
-		return iam.Errorf(iam.Conflict, "An identity provider has put this person into the group, so you can't set an end time for the membership in Keystone. Change the membership at the provider.")
+		return providerDecidesEnd()
 	default:
 		out.Updated++
 	}
@@ -343,6 +355,27 @@ func (c *ChangeMembers) addMember(tx *store.Tx, m Meta, old iam.User, out *Membe
 	u.ExpiresAt = access.AccountEndWith(momentOf(tx, m), old, c.Group, until)
 	u = u.WithTerms(iam.MembershipTerms{ID: c.Group, Until: until})
 	return regroupUser(tx, m, old, u, c.Source)
+}
+
+// shortenMembership keeps the membership's source, because it gives nothing.
+func (c *ChangeMembers) shortenMembership(tx *store.Tx, m Meta, old iam.User, out *MembersOutcome) error {
+	terms := access.TermsOf(&tx.Reader, old, c.Group)
+	until := access.LimitOfMemberships(&tx.Reader, c.Group).Shorten(c.Until, m.At)
+	if !slices.Contains(old.Groups, c.Group) || !iam.EndsLater(terms.Until, until) {
+		return nil
+	}
+	if g, _ := tx.Group(c.Group); terms.Source == iam.SourceProvider && terms.Provider == g.Provider {
+		return providerDecidesEnd()
+	}
+
+	out.Updated++
+	terms.Until = until
+	return regroupUser(tx, m, old, old.WithTerms(terms), c.Source)
+}
+
+func providerDecidesEnd() *iam.Error {
+	return iam.Errorf(iam.Conflict, "An identity provider has put this person into the group, "+
+		"so you can't set an end time for the membership in Keystone. Change the membership at the provider.")
 }
 
 // regroupUser writes a user of whom only the groups change, and perhaps the end that follows them.

@@ -110,6 +110,10 @@ func (b *importing) group(row ImportedGroup) {
 	if b.narrows() {
 		wanted := g
 		g = narrowedGroup(here, wanted)
+		if b.m.Version.Has(iam.LimitsHoldForPresentMembers) && checkMembershipLimit(b.tx, b.m, here, g) != nil {
+			g.MaxMembership = here.MaxMembership // a refused limit must not hold back what the row takes away
+		}
+
 		rec.Details = b.groupDetails().marksAfterRefusal(&here, &wanted, &g, earlierDetails, rec.Details)
 		p.marks = withMarksOf(p.marks, rec.Marks, groupTextPart)
 		row.Posix = iam.PosixChoice{}

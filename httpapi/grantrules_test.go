@@ -178,13 +178,8 @@ func TestNoMembershipOutlastsTheLimitOfItsGroup(t *testing.T) {
 		{"invited for a week", s.asRoot(post("/admin/invitations", `{"groups":["Desk"],`+untilIn(week)+`}`)), 201, nil, nil},
 		{"the answer names the end", members(`{"add":["bob"]}`), 200, []string{`"until":"`}, nil},
 		{"a limit of a second", s.asRoot(patch("/admin/groups/Desk", `{"max_membership":1}`)), 422, []string{`"field":"max_membership"`}, nil},
+		{"a limit over an endless member", s.asRoot(patch("/admin/groups/Leads", `{"max_membership":3600}`)), 422, refused[:1], nil},
 	})
-
-	s.operate(patch("/admin/groups/Leads", `{"max_membership":3600}`))
-	s.operate(patch("/admin/users/alice", `{"groups":["Leads","Desk"]}`))
-	if terms, _ := s.membership("alice", "Leads"); terms.Until != 0 {
-		t.Errorf("a membership from before the limit ends %v", terms.Until.Std())
-	}
 }
 
 func TestReasonsOfGrantsAreInTheAuditLog(t *testing.T) {
@@ -241,6 +236,7 @@ func TestNoGroupFilledFromElsewhereIsInsideALimitedGroup(t *testing.T) {
 	change := func(group, body string) call { return s.asRoot(patch("/admin/groups/"+group, body)) }
 	refused := func(field string) []string { return []string{`"field":"` + field + `"`, "would limit the memberships"} }
 	const inside, limited = `{"parents":["Desk"]}`, `{"max_membership":3600}`
+	s.leave("alice", "Leads")
 	s.run([]scenario{
 		{"an organization inside", change("org%2Fbolt", inside), 422, refused("parents"), nil},
 		{"a provider's group inside", change("Hub", inside), 422, refused("parents"), nil},

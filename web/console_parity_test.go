@@ -50,6 +50,7 @@ var notInConsole = map[string]string{
 	"PATCH /clients/{id} acs_indexes":                "read from the application's metadata",
 	"POST /clients required_attributes":              "read from the application's metadata",
 	"PATCH /clients/{id} required_attributes":        "read from the application's metadata",
+	"PATCH /groups/{id}/members only_shorten":        "for all members of nested groups; the console shows the command",
 	"PATCH /groups/{id}/members keep_longer":         "for lengths of time; the console asks for a date",
 	"POST /webhooks/{id}/replay after":               "a receiver's own place in the log; people choose a time",
 

@@ -44,6 +44,7 @@ var changesAtTerminal = []terminalChange{
 	{"group update Crew --allow-requests", `Changed the group Crew:\n  allow_requests: false → true`},
 	{"group create Interns", ""},
 	{"group add Interns ada", `Added ada to Interns\.`},
+	{"group limit-members Interns --for 1d", `Gave an earlier end to 1 membership\.`},
 	{"group remove Interns ada", `Removed ada from Interns\.`},
 	{"group delete Interns", `Deleted the group Interns\.`},
 	{"invitation create Crew", `Created an invitation to join Crew\.\n.* (?P<ID>[0-9a-f-]{36}) .*/join\?token=`},

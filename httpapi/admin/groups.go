@@ -391,6 +391,7 @@ func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.
 		Add:         add,
 		Remove:      remove,
 		Until:       until,
+		OnlyShorten: r.OnlyShorten,
 		ReplacesEnd: r.Permanent || (r.Until != nil && !r.KeepLonger),
 		By:          by(x),
 		Origin:      originWithReason(x, r.Reason),
@@ -422,6 +423,8 @@ func endOfAdded(r api.MembersRequest, now iam.Time) (iam.Time, error) {
 	switch {
 	case r.Until != nil && len(r.Add) == 0:
 		return 0, iam.Invalid("until", "can't be set unless the field \"add\" lists at least one person")
+	case r.OnlyShorten && (r.Permanent || r.KeepLonger):
+		return 0, iam.Invalid("only_shorten", "can't be combined with the field \"permanent\" or \"keep_longer\"")
 	case r.Until != nil && r.Permanent:
 		return 0, iam.Invalid("until", "must be left out if the field \"permanent\" is true")
 	}

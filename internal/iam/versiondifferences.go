@@ -18,3 +18,7 @@ func (v CommandVersion) Has(rule VersionRule) bool { return uint64(v) >= uint64(
 // RoutesHavePlaceholders means that the segment :name of a route matches any segment, and that an import refuses what
 // CheckNewPaths refuses.
 const RoutesHavePlaceholders VersionRule = 13
+
+// LimitsHoldForPresentMembers means that a group gets no limit on memberships, and moves into no limited group, while
+// a member would outlast that limit.
+const LimitsHoldForPresentMembers VersionRule = 13

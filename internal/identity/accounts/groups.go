@@ -58,6 +58,8 @@ type MemberChange struct {
 	Until       iam.Time // when the memberships of Add end; 0 = never
 	// ReplacesEnd gives Until to existing members too. Otherwise they only get it if it is a later end than their own.
 	ReplacesEnd bool
+	// OnlyShorten is as in fsm.ChangeMembers. It needs the same permission as a removal.
+	OnlyShorten bool
 	By          By
 	Origin      fsm.Origin
 }
@@ -86,6 +88,8 @@ func (s *Service) ChangeMembers(ctx context.Context, c MemberChange) (total fsm.
 			Until:     c.Until,
 			KeepTerms: !c.ReplacesEnd,
 			IfVersion: group.Version,
+
+			OnlyShorten: c.OnlyShorten,
 		})
 		if iam.CodeOf(err) == iam.PreconditionFailed {
 			return total, index, iam.Errorf(iam.Conflict, "Somebody else is changing the group: try again.")
@@ -145,7 +149,7 @@ func (c MemberChange) permit(r *store.Reader, actor *access.Actor) (iam.Group, e
 // CheckForGroup is Check for a group that need not exist yet.
 func (c MemberChange) CheckForGroup(r *store.Reader, actor *access.Actor, group iam.Group) error {
 	action := access.ChangeMembers
-	if len(c.Add) > 0 {
+	if len(c.Add) > 0 && !c.OnlyShorten {
 		action = access.AddMembers
 	}
 	if err := access.MayActFor(actor, action, access.OfGroup(group)); err != nil {
@@ -154,7 +158,7 @@ func (c MemberChange) CheckForGroup(r *store.Reader, actor *access.Actor, group 
 
 	for i, id := range slices.Concat(c.Add, c.Remove) {
 		if u, exists := r.User(id); exists {
-			if err := c.permitMember(r, actor, group, u, i < len(c.Add)); err != nil {
+			if err := c.permitMember(r, actor, group, u, i < len(c.Add) && !c.OnlyShorten); err != nil {
 				return err
 			}
 		}

@@ -222,6 +222,14 @@ func TestEachFinding(t *testing.T) {
 			p.tx.PutClient(c)
 			p.tx.PutRuleMarks(iam.RuleMarks{Subject: c.ID, SecretRevived: true})
 		}},
+		{"memberships_outlast_limit ada in Desk", func(p *patient) {
+			traders := iam.Group{ID: iam.NewID(), Name: "Traders", MaxMembership: 3600}
+			desk := iam.Group{ID: iam.NewID(), Name: "Desk", Parents: []iam.ID{traders.ID}}
+			p.tx.PutGroup(traders)
+			p.tx.PutGroup(desk)
+			p.admin.Groups = iam.SortedIDs([]iam.ID{traders.ID, desk.ID})
+			p.admin = p.admin.WithTerms(iam.MembershipTerms{ID: traders.ID, Until: iam.TimeOf(now.Add(time.Hour))})
+		}},
 		{"protected_opened_by_help_desk ada", func(p *patient) {
 			scope, _ := iam.BuiltInScope(iam.ScopeSupportUsers)
 			desk := iam.Client{ID: iam.NewID(), ClientID: "tickets", Active: true, Scopes: []iam.ID{scope.ID}}

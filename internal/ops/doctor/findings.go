@@ -130,6 +130,7 @@ var warningTexts = []text{
 	},
 	openedByHelpDeskText,
 	lastAdminLeftText,
+	membershipsOutlastLimitText,
 	protectedStayLocalText, lapsingAtSitesText, keysLapsingText, allAdminsOwnedText,
 	revivedSecretText,
 	{certificateExpiring, warning, "The TLS certificate expires on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},

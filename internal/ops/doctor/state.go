@@ -54,6 +54,7 @@ func (e *examination) checkPeople(r *store.Reader) {
 	e.checkRADIUSAdministrators(r)
 	e.checkLastAdministrator(r, admins)
 	e.checkOwners(r)
+	e.checkMembershipLimits(r)
 	e.checkAccountsLeftOutside(r)
 
 	if active == 0 {

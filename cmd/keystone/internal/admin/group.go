@@ -34,7 +34,7 @@ func groupCommand() *cobra.Command {
 		groupCreateCommand(), ruleChange(groupUpdateCommand()),
 		named("members", "GROUP", "List the direct members of a group", "  keystone group members Engineering", listMembers),
 		groupApplicationsCommand(),
-		groupAddCommand(),
+		groupAddCommand(), groupLimitMembersCommand(),
 		withDryRun(membersCommand("remove", "Remove people from a group, and revoke the tokens that depend on the membership", func(people []string) api.MembersRequest { return api.MembersRequest{Remove: people} })),
 		withDryRun(cli.AskOnlyAtTerminal(removal("GROUP", "Delete a group that no client uses", "  keystone group delete Interns", (*client.Client).DeleteGroup))))
 }
