@@ -129,6 +129,8 @@ type AccessLoss struct {
 	Suspended int `json:"suspended,omitzero"`
 	// How many of the device passwords work again if you undo the change within 30 days.
 	SuspendedDevicePasswords int `json:"suspended_device_passwords,omitzero"`
+	// How many of the API keys work again if you undo the change within 30 days.
+	SuspendedAPIKeys int `json:"suspended_api_keys,omitzero"`
 	// How many personal API keys stop working.
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.

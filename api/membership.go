@@ -53,8 +53,8 @@ type AccessPreviewRequest struct {
 	// The body of the PATCH request to preview. For a user, the body can have the fields is_active, false_alarm, is_superuser, is_outsider, organization,
 	// roles, groups, expires_at, add_roles and remove_roles.
 	Change map[string]any `json:"change,omitzero"`
-	// Set to true to skip the preview if the cluster has no sites (remote clusters), no LDAP clients and no RADIUS clients. A skipped
-	// preview reports that nobody loses access. Use this option if you only need the effect on sites and device passwords.
+	// Set to true to skip the preview if the cluster has no sites (remote clusters), API keys or device passwords. A
+	// skipped preview reports that nobody loses access. Use this option if you only need the effect on these.
 	SitesOnly bool `json:"sites_only,omitzero"`
 	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`

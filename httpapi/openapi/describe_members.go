@@ -206,6 +206,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"code_challenge": "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM", "code_challenge_method": "S256", "PushedRequest.response_type": "code", "PushedRequest.redirect_uri": "https://shop.example/callback", "PushedRequest.request": leftOut{}, "PushedRequest.state": "af0ifjsldkj",
 
 	"without_password": false, "must_change_password": false, "no_password": leftOut{}, "setup_link_expires_at": leftOut{}, "send_email": false,
+	"MembersRequest.only_shorten": leftOut{}, "suspended_api_keys": leftOut{},
 	"MembersRequest.keep_longer": leftOut{}, "MembersRequest.permanent": leftOut{}, "email_in_doubt": leftOut{},
 	"SitePreview.ends_client_keys": leftOut{},
 	"expire_sooner":                leftOut{}, "account_expires_at": leftOut{}, "closed_to_outsiders": leftOut{},

@@ -123,7 +123,7 @@ func (n *Node) applyFile(ctx context.Context) (api.Applied, error) {
 		By:     iam.Permissions{All: true},
 	}
 
-	done, err := apply.Run(ctx, n.tokens.Resources, caller, api.ApplyRequest{
+	done, err := apply.RunUnattended(ctx, n.tokens.Resources, caller, api.ApplyRequest{
 		Configuration: file.Configuration,
 		Prune:         n.config.ApplyPrune,
 	})

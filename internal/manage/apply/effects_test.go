@@ -81,7 +81,7 @@ clients:
 	s.says(changeOf("client", "trades", limit), "1 person would no longer be able to use trades. Affected: ada.")
 	s.says(changeOf("client", "trades", object{"is_active": false}), "batch would lose access to trades.")
 	s.says(changeOf("client", "batch", object{"is_active": false}), "The client batch would lose all access.")
-	s.says(changeOf("client", "batch", object{"scopes": []string{}}), "would lose the scope read:users.")
+	s.says(changeOf("client", "batch", object{"scopes": []string{}}), "the scope read:users, the access tokens")
 	s.says(changeOf("client", "batch", object{"allowed_ips": []string{"192.0.2.0/24"}}), "from some IP addresses.")
 	s.says(changeOf("client", "batch", object{"name": "Batch"}), "")
 

@@ -93,7 +93,7 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 	if err := s.State.CatchUp(ctx); err != nil {
 		return total, err
 	}
-	if r.SitesOnly && !hasSites(s) && len(s.View.LDAPClients())+len(s.View.RADIUSClients()) == 0 {
+	if r.SitesOnly && !hasSitesOrKeys(s) {
 		return api.AccessLoss{Applications: map[string]int{}, Providers: map[string]int{}}, nil
 	}
 
@@ -141,6 +141,40 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 		err = iam.Unavailable(time.Second, "The preview timed out after %s. Nothing was changed.", rehearsalTimeout)
 	}
 	return total, err
+}
+
+// hasSitesOrKeys tells whether a change can do harm that undoing it does not repair. Device passwords are keys too.
+func hasSitesOrKeys(s *resource.Service) bool {
+	has := true // if the state is unreadable, the preview says so
+	_ = s.State.Read(func(r *store.Reader) error {
+		has = r.HasSites() || len(r.APIKeys(iam.ID{}, 1)) > 0
+		return nil
+	})
+	return has
+}
+
+// RunUnattended is Run for a node's own file. It refuses a file that a person must confirm.
+func RunUnattended(ctx context.Context, s *resource.Service, caller Caller, r api.ApplyRequest) (api.Applied, error) {
+	preview := func(r api.ApplyRequest) (api.AccessLoss, error) {
+		r.DryRun = true
+		planned, err := Run(ctx, s, caller, r)
+		return *cmp.Or(planned.Loss, new(api.AccessLoss)), err
+	}
+
+	whole, err := preview(r)
+	if err != nil {
+		return api.Applied{}, err
+	}
+
+	reason, err := loss.ReasonToStopFile(r, whole, preview)
+	if err != nil {
+		return api.Applied{}, err
+	}
+	if reason != "" {
+		return api.Applied{}, iam.Errorf(iam.Forbidden, "Nothing was changed, because %s. "+
+			"Correct the file, or confirm it with: keystone apply -f FILE --yes", reason)
+	}
+	return Run(ctx, s, caller, r)
 }
 
 func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {

@@ -8,7 +8,6 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 	"github.com/keystone-auth/keystone/internal/manage/site"
-	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -16,11 +15,6 @@ func omitUsualMaxAge(age *api.Patch[int64]) {
 	if age.Value == int64(iam.DefaultFeedAge/time.Second) {
 		age.Value = 0
 	}
-}
-
-func hasSites(s *resource.Service) bool {
-	_, has, _ := state.Get(s.State, func(r *store.Reader) (struct{}, bool) { return struct{}{}, r.HasSites() })
-	return has
 }
 
 func profileDeleter(s *resource.Service) func(context.Context, resource.Edit, string) (uint64, error) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
@@ -100,4 +101,31 @@ func TestNewClusterServesDespiteAWrongFile(t *testing.T) {
 	if !slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool { return f.Code == "apply_failed" }) {
 		t.Error("the node was ready before it had tried the file")
 	}
+}
+
+func TestNodeDestroysNoKeysByItsFile(t *testing.T) {
+	t.Parallel()
+	path, log := filepath.Join(t.TempDir(), "cluster.yaml"), new(journal)
+	write := func(field string) {
+		const file = "roles: [{name: clerk}]\nclients: [{client_id: trades, protocol: api, audiences: [trades], %s}]"
+		must(t, os.WriteFile(path, fmt.Appendf(nil, file, field), 0o600))
+	}
+
+	write("name: Trades")
+	s := siteOf(t, testcluster.StartWith(t, 1, func(c *node.Config) {
+		c.ApplyFile, c.Logger = path, slog.New(slog.NewTextHandler(log, nil))
+	}))
+	for _, name := range []string{"ada", "bob"} {
+		s.CreateUser(name)
+		key := api.APIKeyRequest{Name: "Key", Application: "trades"}
+		must(t, testcluster.ErrorOf(s.caller.CreateAPIKey(t.Context(), client.KeyOwner{User: name}, key)))
+	}
+
+	s.Nodes[0].Stop()
+	write("allowed_roles: [clerk]")
+	s.Nodes[0].Start()
+	log.await(t, "Nothing was changed, because the change would revoke 2 API keys for good", 1)
+
+	write("is_active: false")
+	log.await(t, "the configuration file is applied", 2)
 }

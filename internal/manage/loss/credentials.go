@@ -25,9 +25,9 @@ func (c *Comparison) countCredentials(ctx context.Context, total *api.AccessLoss
 			switch {
 			case was.IsAmong(left):
 			case isClient && was.Type == iam.TypeClientSecret:
-				addServiceLoss(total, client.ClientID, "the secret that it uses now")
+				addClientLoss(total, client.ClientID, "the secret that it uses now")
 			case isClient:
-				addServiceLoss(total, client.ClientID, "its API keys")
+				addClientLoss(total, client.ClientID, "its API keys")
 			case was.Type != iam.TypeAPIKey && was.Type != iam.TypeDevicePassword: // Of counts the ones that work
 				total.Credentials[string(was.Type)]++
 			}

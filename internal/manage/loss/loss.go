@@ -59,8 +59,8 @@ type Loss struct {
 	APIKeys      int
 	// DevicePasswords are counted separately, although they are stored as API keys.
 	DevicePasswords int
-	// SuspendedDevicePasswords are the device passwords that work again if the change is undone.
-	SuspendedDevicePasswords int
+	// SuspendedAPIKeys and SuspendedDevicePasswords are those that work again if the change is undone.
+	SuspendedAPIKeys, SuspendedDevicePasswords int
 	// MustSetUpFactor says that they need a second factor and have none. They keep their access if they set one up.
 	MustSetUpFactor bool
 	SignedOut       bool // of at least one browser or application; they may be able to sign in again
@@ -147,14 +147,19 @@ func (c *Comparison) Of(old iam.User) (l Loss) {
 	}
 
 	for _, key := range c.before.State.APIKeysOf(old.ID) {
-		switch stops := keyWorks(c.before, key.ID) && !keyWorks(c.after, key.ID); {
-		case stops && key.Device:
-			l.DevicePasswords++
-			if kept, exists := c.after.State.APIKey(key.ID); exists && (l.Suspended || kept.InDoubtSince != 0) {
-				l.SuspendedDevicePasswords++
-			}
-		case stops && key.SSH == nil: // certificates are short-lived, and the lost application is listed
-			l.APIKeys++
+		// Certificates are short-lived, and the lost application is listed.
+		if key.SSH != nil || !keyWorks(c.before, key.ID) || keyWorks(c.after, key.ID) {
+			continue
+		}
+
+		stopped, suspended := &l.APIKeys, &l.SuspendedAPIKeys
+		if key.Device {
+			stopped, suspended = &l.DevicePasswords, &l.SuspendedDevicePasswords
+		}
+
+		*stopped++
+		if kept, exists := c.after.State.APIKey(key.ID); exists && (l.Suspended || kept.InDoubtSince != 0) {
+			*suspended++
 		}
 	}
 
@@ -248,7 +253,7 @@ func (c *Comparison) Count(ctx context.Context) *api.AccessLoss {
 	defer cancel()
 
 	total := c.countNow(ctx)
-	c.countServices(total)
+	c.countClients(total)
 	c.countCredentials(ctx, total)
 
 	was, _ := c.before.State.Settings()
@@ -353,6 +358,7 @@ func (l Loss) addTo(total *api.AccessLoss) {
 	countEach(total.Sites, l.Sites)
 	countEach(total.SiteRights, l.SiteRights)
 	total.APIKeys += l.APIKeys
+	total.SuspendedAPIKeys += l.SuspendedAPIKeys
 	total.DevicePasswords += l.DevicePasswords
 	total.SuspendedDevicePasswords += l.SuspendedDevicePasswords
 }

@@ -51,6 +51,7 @@ export const editTasks = ({ cluster, open, read, create }) => ({
 	async "keep somebody else's change of a nested field, and of one with its own notation"() {
 		const workload = { issuer: `https://${await deadEnd()}`, subject: "first" };
 		await create("clients", { client_id: "merged", name: "Merged", grant_types: ["client_credentials"], workload });
+		await elsewhere(cluster, "PATCH", "admin/clients/merged", { is_active: false }); // so that it has no access to lose
 		const page = await open({ path: "/clients?open=merged&tab=workload" });
 		page.quiet = true; // the refusals are on the browser's console
 		const saveBoth = async (form, change) => {

@@ -86,7 +86,7 @@ Applying the same file a second time changes nothing. To get a file to start fro
 	check := f.Bool("check", false, "like --dry-run, but fail if the cluster differs from the file")
 	f.Bool("no-secrets", false, "for --dry-run or --check: don't read the secrets that the file refers to")
 	f.BoolVar(&r.Prune, "prune", false, "also delete the clients, roles and other objects that are missing from the lists in the file")
-	f.Bool("yes", false, "do not ask before --prune deletes anything or device passwords end; required in scripts")
+	f.Bool("yes", false, "do not ask before --prune deletes anything or credentials end; required in scripts")
 	operator.ChangesRules(cmd)
 	schema := f.Bool("schema", false, "print the JSON Schema of the file, for editors")
 	cmd.MarkFlagsMutuallyExclusive("file", "schema")

@@ -11,7 +11,7 @@ import (
 )
 
 // signInRule matches the requests that may make a sign-in rule stricter; see docs/run/configuration-files.md#make-a-sign-in-rule-stricter. A preview checks every
-// user, so a cluster without sites, LDAP clients and RADIUS clients makes one only for these requests.
+// user, so a cluster without sites, API keys and device passwords makes one only for these requests.
 var signInRule = regexp.MustCompile(`(?i)second_factor|personal_api_keys|bound_access_tokens|"organizations?"`)
 
 // printEndedCredentials tells a person at a terminal about the credentials that a change ends, unless printLastingLoss names them.
@@ -23,21 +23,28 @@ func printEndedCredentials(w io.Writer, loss api.AccessLoss) {
 	if loss.SignedOut > 0 {
 		fmt.Fprintf(w, "This change signs %s%s out of a browser or an application.\n", atLeast, plural.People(loss.SignedOut))
 	}
-	if ended := losses.EndedCredentials(api.AccessLoss{APIKeys: loss.APIKeys, Credentials: loss.Credentials}); ended != "" {
-		fmt.Fprintf(w, "This change ends %s%s.\n", atLeast, ended)
+
+	ended := api.AccessLoss{Credentials: loss.Credentials}
+	if loss.People <= 1 {
+		ended.APIKeys = loss.APIKeys
 	}
-	if loss.DevicePasswords > 0 && loss.People == 1 {
-		printRevokedDevicePasswords(w, loss)
+	if text := losses.EndedCredentials(ended); text != "" {
+		fmt.Fprintf(w, "This change ends %s%s.\n", atLeast, text)
+	}
+	if loss.People == 1 {
+		printRevokedKeys(w, "device password", loss.DevicePasswords, loss.SuspendedDevicePasswords)
 	}
 }
 
-func printRevokedDevicePasswords(w io.Writer, loss api.AccessLoss) {
-	if count := loss.SuspendedDevicePasswords; count > 0 {
-		fmt.Fprintf(w, "This change suspends %s. You have 30 days to undo it.\n", plural.Count(count, "device password", "device passwords"))
+// printRevokedKeys tells of the API keys or the device passwords that stop working, of which some are only suspended.
+func printRevokedKeys(w io.Writer, noun string, stopped, suspended int) {
+	if suspended > 0 {
+		keys := plural.Count(suspended, noun, noun+"s")
+		fmt.Fprintf(w, "This change suspends %s. You have 30 days to undo it.\n", keys)
 	}
-	if count := loss.DevicePasswords - loss.SuspendedDevicePasswords; count == 1 {
-		fmt.Fprintln(w, "This change revokes 1 device password. It stays revoked even if you undo the change.")
+	if count := stopped - suspended; count == 1 {
+		fmt.Fprintf(w, "This change revokes 1 %s. It stays revoked even if you undo the change.\n", noun)
 	} else if count > 1 {
-		fmt.Fprintf(w, "This change revokes %d device passwords. They stay revoked even if you undo the change.\n", count)
+		fmt.Fprintf(w, "This change revokes %d %ss. They stay revoked even if you undo the change.\n", count, noun)
 	}
 }

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,12 +23,12 @@ import (
 	losses "github.com/keystone-auth/keystone/internal/manage/loss"
 )
 
-// Before a change takes access away at a site, or device passwords from several people, the command shows that loss.
-// The review looks at requests and not at commands, so that a new command cannot forget it.
+// Before a change takes access away at a site, or keys or device passwords from several people, the command shows
+// that loss. The review looks at requests and not at commands, so that a new command cannot forget it.
 
 // withSiteReview runs a command, and shows what sites would lose before it changes anything. At a terminal, it then
 // aborts the command, asks, and runs the command again, because its reads may be outdated by then.
-// Scripts continue without a question, unless stopsScript says otherwise.
+// Scripts continue without a question, unless reasonToStop says otherwise.
 func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, use func(context.Context, *client.Client) error) error {
 	yes, _ := cmd.Flags().GetBool("yes")
 	question := ""
@@ -38,20 +39,20 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 			warnBeforeChange(cmd, previewOrganizationWarnings(ctx, c, method, path, body))
 		}
 
-		// Ignore a failed preview. The request itself reports what is wrong with it.
-		if loss, err := previewAtSites(ctx, c, method, path, body, evenWithoutSites); err == nil {
-			if cli.AtTerminal(cmd) {
-				printEndedCredentials(cmd.ErrOrStderr(), loss)
-			}
-			warnBeforeChange(cmd, loss.Warnings)
-
-			warning := printLastingLoss(cmd.ErrOrStderr(), loss)
-			if warning != "" && !yes && (cli.CanAsk(cmd) || stopsScript(cmd, body, loss)) {
-				question = warning
-				return errors.New("nothing was done")
-			}
+		loss, failure := previewAtSites(ctx, c, method, path, body, evenWithoutSites)
+		warning := printReview(cmd, path, loss)
+		if yes {
+			return nil
 		}
-		return nil
+
+		reason, err := reasonToStop(ctx, cmd, c, reviewed{path: path, body: body, loss: loss, failure: failure})
+		if !cli.CanAsk(cmd) {
+			warning = ""
+		}
+		if question = cmp.Or(warning, reason); question != "" {
+			return errors.New("nothing was done")
+		}
+		return err
 	}))
 	if question == "" {
 		return err
@@ -62,11 +63,30 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 	return use(ctx, c)
 }
 
+// printReview shows a loss before the change. It returns what a person should confirm, or "".
+func printReview(cmd *cobra.Command, path string, loss api.AccessLoss) (question string) {
+	w := cmd.ErrOrStderr()
+	if cli.AtTerminal(cmd) {
+		printEndedCredentials(w, loss)
+	}
+	if isApply(path) { // the callers that a file cuts off are often not in it
+		for _, sentence := range losses.Describe(api.AccessLoss{Clients: loss.Clients}, false) {
+			fmt.Fprintln(w, sentence)
+		}
+	}
+
+	warnBeforeChange(cmd, loss.Warnings)
+	return printLastingLoss(w, loss)
+}
+
 // printLastingLoss prints the losses that undoing the change may not repair. It returns what to confirm, or "" if there are none.
 func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
-	if loss.DevicePasswords > 0 && loss.People > 1 {
-		printRevokedDevicePasswords(w, loss)
-		question = "the owners of these device passwords will have to create new ones"
+	if loss.People > 1 {
+		printRevokedKeys(w, "API key", loss.APIKeys, loss.SuspendedAPIKeys)
+		printRevokedKeys(w, "device password", loss.DevicePasswords, loss.SuspendedDevicePasswords)
+		if loss.APIKeys+loss.DevicePasswords > 0 {
+			question = "the change ends these credentials"
+		}
 	}
 	if PrintSiteLoss(w, loss) {
 		question = "the change applies to this cluster immediately. Each remote site removes the access listed above when it gets its next data update from this cluster"
@@ -113,8 +133,11 @@ func previewOfRequest(method, path string, body []byte) (r api.AccessPreviewRequ
 }
 
 func previewAtSites(ctx context.Context, c *client.Client, method, path string, body []byte, evenWithoutSites bool) (none api.AccessLoss, err error) {
-	if strings.HasPrefix(path, "/api/v1/admin/configuration") {
-		return previewApply(ctx, c, body, evenWithoutSites)
+	if isApply(path) {
+		if r, isReal := readApply(body); isReal {
+			return previewApply(ctx, c, r)
+		}
+		return none, nil
 	}
 
 	r, known, err := previewOfRequest(method, path, body)
@@ -129,29 +152,18 @@ func previewAtSites(ctx context.Context, c *client.Client, method, path string, 
 	return c.PreviewAccess(ctx, r)
 }
 
-func previewApply(ctx context.Context, c *client.Client, body []byte, evenWithoutSites bool) (none api.AccessLoss, err error) {
-	var r api.ApplyRequest
-	if err := json.Unmarshal(body, &r); err != nil || r.DryRun {
-		return none, err
-	}
+func isApply(path string) bool { return strings.HasPrefix(path, "/api/v1/admin/configuration") }
 
-	usesPasswords := func(spec api.ClientSpec) bool { return iam.SignIn{Protocol: spec.Protocol.Value}.ChecksPasswords() }
-	mayEndDevicePasswords := slices.ContainsFunc(r.Configuration.Clients, usesPasswords)
-	if !evenWithoutSites && !mayEndDevicePasswords {
-		if cli.LacksScope(ctx, iam.ScopeReadCluster) {
-			return none, nil
-		}
-		if sites, err := c.Sites(ctx, ""); err != nil || len(sites.Sites) == 0 {
-			return none, err
-		}
-	}
+// readApply returns false for a dry run, which needs no review.
+func readApply(body []byte) (r api.ApplyRequest, isReal bool) {
+	err := json.Unmarshal(body, &r)
+	return r, err == nil && !r.DryRun
+}
 
+func previewApply(ctx context.Context, c *client.Client, r api.ApplyRequest) (api.AccessLoss, error) {
 	r.DryRun = true
 	planned, err := c.Apply(ctx, r)
-	if err != nil || planned.Loss == nil {
-		return none, err
-	}
-	return *planned.Loss, nil
+	return *cmp.Or(planned.Loss, new(api.AccessLoss)), err
 }
 
 // PrintSiteLoss says what sites would lose, and returns whether that is anything.
