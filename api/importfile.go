@@ -42,6 +42,8 @@ type ImportPartial struct {
 	// Whether the imported data includes each group's roles and parent groups. If so, Keystone updates the groups that earlier runs of this
 	// import created.
 	DefinesGroups bool `json:"defines_groups,omitempty"`
+	// Whether the names of attributes come from the headers of a table. They then match a claim's attribute in any case.
+	HasHeaders bool `json:"has_headers,omitzero"`
 	// The number of rows that you left out of this batch because they were unreadable. Keystone adds this number to the import's count of
 	// refused rows.
 	Refused int `json:"refused,omitempty"`

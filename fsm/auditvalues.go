@@ -22,13 +22,13 @@ func auditValues(tx *store.Tx, m Meta, cmd Command, before *store.Reader, change
 	}
 
 	nameOf := func(id iam.ID) string { return cmp.Or(nameInRule(&tx.Reader, id), nameInRule(before, id), id.String()) }
-	claims := sync.OnceValue(tx.ClaimsOfAttributes)
+	claims := sync.OnceValue(func() []iam.TypedClaim { return iam.TypedClaimsOf(tx.ClientsWithAttributeClaims()) })
 
 	for _, row := range lastVersions(changes) {
 		switch next := row.(type) {
 		case iam.User:
 			if old, existed := before.User(next.ID); iam.AttributesDiffer(&old, &next) {
-				values := iam.AttributeChanges(old.Attributes, next.Attributes, !existed, claims())
+				values := iam.AttributeChanges(old.Attributes, next.Attributes, !existed, claims(), m.Version)
 				recordValues(tx, m, "user.attributes_changed", next.ID.String(), values)
 			}
 		case iam.Client:

@@ -84,6 +84,10 @@ func TestAuditLogHasOldAndNewValues(t *testing.T) {
 			withAttributes(base, map[string]string{"trade_limit": "ask Grace Hill", "desk": "1"}),
 			"user.attributes_changed trade_limit: 1000 -> hidden",
 		},
+		"a word for yes": {
+			withAttributes(base, map[string]string{"trade_limit": "1000", "senior": "TRUE", "desk": "1"}),
+			"user.attributes_changed senior: unset -> TRUE",
+		},
 		"a decimal number": {
 			withAttributes(base, map[string]string{"trade_limit": "2500.50", "desk": "1"}),
 			"user.attributes_changed trade_limit: 1000 -> 2500.50",

@@ -160,23 +160,22 @@ func (r *Reader) RestrictedClients() []iam.ID {
 	return r.ClientsNaming(iam.ID{}, iam.MaxRestrictedClients)
 }
 
-// ClaimsOfAttributes returns the claims of all clients that come from a user attribute. It decodes only the clients
+// ClientsWithAttributeClaims returns the clients that have a claim from a user attribute. It decodes only the clients
 // that may have one, because thousands of clients can have registered themselves.
-func (r *Reader) ClaimsOfAttributes() (claims []iam.Claim) {
+func (r *Reader) ClientsWithAttributeClaims() (found []iam.Client) {
+	isFromAttribute := func(c iam.Claim) bool { return strings.HasPrefix(c.From, iam.AttributeSource) }
+
 	c := r.bucket(clients.bucket).cursor()
 	for key, data := c.First(); key != nil; key, data = c.Next() {
 		if !bytes.Contains(data, []byte(iam.AttributeSource)) {
 			continue
 		}
 
-		client, _ := clients.read(r, data)
-		for _, claim := range client.Claims {
-			if strings.HasPrefix(claim.From, iam.AttributeSource) {
-				claims = append(claims, claim)
-			}
+		if client, _ := clients.read(r, data); slices.ContainsFunc(client.Claims, isFromAttribute) {
+			found = append(found, client)
 		}
 	}
-	return claims
+	return found
 }
 
 // ruleKeys returns a client's keys in clients_by_rule. The RestrictedClients are also indexed under the zero id, and

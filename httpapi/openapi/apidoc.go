@@ -867,6 +867,7 @@ var apiDoc = map[string]string{
 	"ImportPartial.defines_groups":                       "Whether the imported data includes each group's roles and parent groups. If so, Keystone updates the groups that earlier runs of this import created.",
 	"ImportPartial.detected_organization":                "Whether the field `organization` comes from a column that nobody has chosen. A batch is then refused if it would move an existing user who is in no organization.",
 	"ImportPartial.fields":                               "The user fields that are present in the imported data, such as `email` or `attributes.NAME`. All other fields keep their values.",
+	"ImportPartial.has_headers":                          "Whether the names of attributes come from the headers of a table. They then match a claim's attribute in any case.",
 	"ImportPartial.ids_count_lines":                      "Whether the users' external IDs only count the lines of the file. They then don't identify a user by themselves.",
 	"ImportPartial.lookup":                               "Up to 2,000 users who are only looked up, for the fields `matches` and `user_ids` of the response.",
 	"ImportPartial.may_postpone":                         "Set to true if more rows follow. A user who needs the username or email address of another user of this import is then left out, and listed in `postponed`.",

@@ -280,7 +280,7 @@ func (c Claim) checkValue(field, value string) error {
 	return cmp.Or(CheckText(field, value, maxClaimValue), when(value != "" && !c.Takes(value), field, "must have values that match the claim's type. The type \"boolean\" needs true or false, and the type \"number\" needs a whole number"))
 }
 
-// Takes tells whether value is valid for the claim's type.
+// Takes tells whether value is valid in the claim's own definition. Read reads a person's value.
 func (c Claim) Takes(value string) bool {
 	switch c.Type {
 	case ClaimBoolean:
@@ -289,11 +289,6 @@ func (c Claim) Takes(value string) bool {
 		return numberForm.MatchString(value)
 	}
 	return value != ""
-}
-
-// TakesForAPI is Takes for a person's value in the claim of an API, where a number can have decimal places.
-func (c Claim) TakesForAPI(value string) bool {
-	return c.Takes(value) || (c.Type == ClaimNumber && decimalForm.MatchString(value))
 }
 
 // Header is the header in which proxies get the claim. Punctuation becomes hyphens: nginx drops headers with underscores.

@@ -69,7 +69,9 @@ func TextChange(name, old, next string) string {
 
 // AttributeChanges lists the attributes that differ. Only a value that a claim takes as a number or boolean is shown.
 // Any other may be personal data, and the log outlives an erased user. For a new user, the others are left out.
-func AttributeChanges(old, next map[string]string, isNewUser bool, claims []Claim) (changes []string) {
+func AttributeChanges(
+	old, next map[string]string, isNewUser bool, claims []TypedClaim, version CommandVersion,
+) (changes []string) {
 	var names []string
 	for _, side := range []map[string]string{old, next} {
 		for name := range side {
@@ -85,7 +87,7 @@ func AttributeChanges(old, next map[string]string, isNewUser bool, claims []Clai
 			continue
 		}
 
-		isMapped := func(c Claim) bool { return c.From == AttributeSource+name && c.isNumberOrBoolean() }
+		isMapped := func(c TypedClaim) bool { return c.Attribute == name }
 		if !slices.ContainsFunc(claims, isMapped) {
 			if !isNewUser {
 				changes = append(changes, name+": "+changedValue)
@@ -94,7 +96,11 @@ func AttributeChanges(old, next map[string]string, isNewUser bool, claims []Clai
 		}
 
 		shown := func(value string) string {
-			if value == "" || slices.ContainsFunc(claims, func(c Claim) bool { return isMapped(c) && c.TakesForAPI(value) }) {
+			reads := func(c TypedClaim) bool {
+				_, ok := c.Read(value, true)
+				return isMapped(c) && ok && (version.Has(YesAndNoAreAudited) || c.Type == ClaimNumber || c.Takes(value))
+			}
+			if value == "" || slices.ContainsFunc(claims, reads) {
 				return auditText(value)
 			}
 			return hiddenValue

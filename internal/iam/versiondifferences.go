@@ -22,3 +22,6 @@ const RoutesHavePlaceholders VersionRule = 13
 // LimitsHoldForPresentMembers means that a group gets no limit on memberships, and moves into no limited group, while
 // a member would outlast that limit.
 const LimitsHoldForPresentMembers VersionRule = 13
+
+// YesAndNoAreAudited means that the audit log shows every word that a boolean claim reads, not only true and false.
+const YesAndNoAreAudited VersionRule = 13

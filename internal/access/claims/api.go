@@ -126,20 +126,13 @@ func (c *Catalog) RowOf(r *store.Reader, s *access.Subject) (row []byte) {
 	return row
 }
 
-// valuesForAPI returns no value if the person's own does not fit the claim's type. The default could be a higher limit.
 func valuesForAPI(r *store.Reader, s *access.Subject, source iam.Claim) []string {
 	anyAPI := new(iam.Client) // an API has none of the options that change a value
+	values := claimValues(r, s, anyAPI, source, true)
 	if source.IsList() {
-		return claimValues(r, s, anyAPI, source)
+		return values
 	}
-
-	asText := source
-	asText.Type = ""
-	values := claimValues(r, s, anyAPI, asText)
-	if len(values) == 0 || !source.TakesForAPI(values[0]) {
-		return nil
-	}
-	return values[:1]
+	return values[:min(len(values), 1)]
 }
 
 // IsEmpty tells whether the API has no claims, and so needs no row.

@@ -24,15 +24,16 @@ func Mapped(r *store.Reader, s *access.Subject, client *iam.Client) map[string]a
 		if isReserved(r, c.Path()[0]) {
 			continue
 		}
-		if value := typedValue(c, claimValues(r, s, client, c)); value != nil {
+		if value := typedValue(c, claimValues(r, s, client, c, false)); value != nil {
 			mapped[c.Name] = value
 		}
 	}
 	return mapped
 }
 
-// claimValues returns the values that a claim has for the subject, in order of precedence.
-func claimValues(r *store.Reader, s *access.Subject, client *iam.Client, c iam.Claim) []string {
+// claimValues returns the values that a claim has for the subject, in order of precedence. The default replaces only
+// a missing value, and never one that the claim can't read: it could be a higher limit, or say no in place of yes.
+func claimValues(r *store.Reader, s *access.Subject, client *iam.Client, c iam.Claim, isOfAPI bool) []string {
 	var candidates []string
 	for _, one := range c.When {
 		if slices.ContainsFunc(s.Roles, func(role access.Role) bool { return role.ID == one.Role }) ||
@@ -42,14 +43,16 @@ func claimValues(r *store.Reader, s *access.Subject, client *iam.Client, c iam.C
 	}
 
 	values, seen := []string{}, map[string]bool{}
-	for _, value := range append(candidates, sourceValues(r, s, client, c)...) {
-		if c.Takes(value) && !seen[value] {
+	isMissing := true
+	for _, text := range append(candidates, sourceValues(r, s, client, c)...) {
+		isMissing = isMissing && text == ""
+		if value, ok := c.Read(text, isOfAPI); ok && !seen[value] {
 			values = append(values, value)
 			seen[value] = true
 		}
 	}
 
-	if len(values) == 0 && c.Value != "" {
+	if isMissing && c.Value != "" {
 		return []string{c.Value}
 	}
 	return values
@@ -101,7 +104,7 @@ func typedValue(c iam.Claim, values []string) any {
 	case c.Type == iam.ClaimBoolean:
 		return values[0] == "true"
 	case c.Type == iam.ClaimNumber:
-		number, _ := strconv.ParseInt(values[0], 10, 64) // Claim.Takes has checked it
+		number, _ := strconv.ParseInt(values[0], 10, 64) // Claim.Read has checked it
 		return number
 	}
 	return values[0]

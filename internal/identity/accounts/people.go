@@ -83,7 +83,10 @@ func (s *Service) UpdateUser(ctx context.Context, t Target, c UserChange) (iam.U
 			if err := c.administer(r, &u); err != nil {
 				return err
 			}
-			return access.MayActFor(s.actor(r, t.By), access.UpdateUser, access.OfUserChange(was, u))
+			if err := access.MayActFor(s.actor(r, t.By), access.UpdateUser, access.OfUserChange(was, u)); err != nil {
+				return err
+			}
+			return checkClaimsCanRead(r, was.Attributes, u.Attributes)
 		}); err != nil {
 			return nil, err
 		}

@@ -85,6 +85,11 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 	if err := s.mayCreate(by, n, asked); err != nil {
 		return iam.User{}, 0, err
 	}
+	if err := s.State.Read(func(r *store.Reader) error {
+		return checkClaimsCanRead(r, nil, profile.Attributes)
+	}); err != nil {
+		return iam.User{}, 0, err
+	}
 	if !organization.IsZero() { // its administrators can't see the account that has the address
 		if err := s.Login.ReleaseAddressForNewcomer(ctx, organization, n.Email); err != nil {
 			return iam.User{}, 0, err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/mail"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -196,18 +195,13 @@ func (r *row) setID(text string) {
 	}
 }
 
-var (
-	yesWords = strings.Fields("true yes y t 1 x on ✓ ja j wahr oui vrai sí si verdadero sim vero waar да истина")
-	noWords  = strings.Fields("false no n f 0 off nein falsch non faux falso não nee onwaar нет ложь")
-)
-
 // readBool parses yes or no. A time means yes, as in deleted_at. An empty cell and a zero date mean no. Any other value
 // refuses the row.
 func (r *row) readBool(field, value string) bool {
-	switch word := strings.ToLower(value); {
-	case slices.Contains(yesWords, word):
-		return true
-	case word == "" || slices.Contains(noWords, word) || zeroDate.MatchString(value):
+	switch yes, isWord := iam.ReadYesOrNo(value); {
+	case isWord:
+		return yes
+	case value == "" || zeroDate.MatchString(value):
 		return false
 	case isTime(value):
 		return true

@@ -3,12 +3,12 @@ package importfile
 import (
 	"errors"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // OptionDateOrder is the Error.Option for Options.DateOrder.
@@ -129,8 +129,7 @@ func (r *row) readBlockEnd(cell dateCell, order string, now time.Time) {
 
 func (r *row) readPasswordEnd(cell dateCell, order string, now time.Time) {
 	// Windows has a column PasswordExpires that only says whether the password ever does.
-	word := strings.ToLower(cell.text)
-	if word == "never" || slices.Contains(yesWords, word) || slices.Contains(noWords, word) {
+	if _, isYesOrNo := iam.ReadYesOrNo(cell.text); isYesOrNo || strings.EqualFold(cell.text, "never") {
 		return
 	}
 

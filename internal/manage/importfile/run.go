@@ -311,6 +311,7 @@ func (r *run) send(ctx context.Context, place string) error {
 	partial.StatusColumns = r.file.statusColumns
 	partial.DefinesGroups = r.file.definesGroups
 	partial.DetectedOrganization = r.file.detectedOrganization
+	partial.HasHeaders = r.file.columns != nil
 	partial.IDsCountLines = r.file.idsCountLines
 	partial.Recognized = r.file.isRecognized
 	partial.OtherName = r.file.hasOtherName

@@ -24,6 +24,12 @@ type Service struct {
 func (s Service) Import(
 	ctx context.Context, t accounts.Target, r api.ImportRequest,
 ) (answer api.ImportResponse, index uint64, err error) {
+	withClaims, err := s.clientsWithAttributeClaims(r)
+	if err != nil {
+		return answer, 0, err
+	}
+	spellHeadersAsClaims(&r, withClaims)
+
 	unreadable, err := s.settleDoubts(ctx, &r)
 	if err != nil {
 		return answer, 0, err
@@ -71,6 +77,7 @@ func (s Service) Import(
 	in.batch.Blocked = append(blocked, settled.disabled...)
 
 	in.addOrigins(r.Users, settled)
+	in.noteClaimValues(r, withClaims)
 	in.addRefusedUsers(r.RefusedUsers)
 	in.nameFields(r)
 

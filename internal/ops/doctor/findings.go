@@ -115,6 +115,7 @@ var criticalTexts = []text{
 var warningTexts = []text{
 	headerTruncatedText,
 	sharedKeyPublishedText,
+	claimValueUnreadableText,
 	stolenInUseText, secretChangeUnfinishedText, clocksDriftText,
 	serviceKeysEndingText, clientCertificatesEndingText, appCertificatesEndingText, appCertificatesOrphanedText, workloadTrustEndingText, lastAdminEndingText,
 	{backupMissing, warning, "No backup is on record%s.", "Create a backup, and keep it on another machine.", "keystone backup create FILE", "run/backup.html"},
