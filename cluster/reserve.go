@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"io"
+	mathrand "math/rand/v2"
 	"os"
 	"path/filepath"
 	"sync"
@@ -74,13 +75,20 @@ func (r *reserve) refill() error {
 		return err
 	}
 
-	_, err = io.CopyN(f, rand.Reader, missing) // zeros take no space on a file system that compresses
+	_, err = io.CopyN(f, noise(), missing) // zeros take no space on a file system that compresses
 	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, os.Truncate(r.path, size))
 	}
 
 	r.inUse.Store(false)
 	return nil
+}
+
+// noise returns random bytes that protect nothing. The system's generator needs several times as long for them.
+func noise() io.Reader {
+	var seed [32]byte
+	_, _ = rand.Read(seed[:]) // never fails
+	return mathrand.NewChaCha8(seed)
 }
 
 func (d *disk) refillReserve() error {

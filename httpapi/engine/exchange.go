@@ -98,7 +98,7 @@ type operatorMark struct{}
 // serve builds a route's fasthttp handler. It ensures that every request gets the common headers, and is logged and counted once.
 func (s *Server) serve(rt *Route, h handler) fasthttp.RequestHandler {
 	m := s.metrics.endpoint(rt)
-	head := commonHead(rt)
+	head := sharedHeads[headKind{rt.NoStore, rt.AnyOrigin}]
 	maxBody := rt.maxBody()
 	return func(ctx *fasthttp.RequestCtx) {
 		m.inFlight.Add(1)
