@@ -197,6 +197,7 @@ func (r *rawCaller) lease() (end time.Time) {
 // TestRevocationsWaitForSilentCallers: whatever happens to its node, no revocation is confirmed while a caller that has not heard of it
 // holds a lease. The long lease leaves time for each disturbance.
 func TestRevocationsWaitForSilentCallers(t *testing.T) {
+	testcluster.InParallel(t)
 	follower := func(s *stage) *testcluster.Node { return s.cluster.Followers()[0] }
 	leader := func(s *stage) *testcluster.Node { return s.cluster.Leader() }
 	for name, c := range map[string]struct {
@@ -263,6 +264,7 @@ func storedClient(t *testing.T, n *testcluster.Node, clientID string) (c iam.Cli
 }
 
 func TestCacheLeaseRefusals(t *testing.T) {
+	testcluster.InParallel(t)
 	c, ctx := testcluster.Start(t, 1), t.Context()
 	n, admin := c.Nodes[0], c.Nodes[0].Operator()
 	shop := &rawCaller{t: t, url: urlOf(n), client: cachingClient(t, c, "shop")}
@@ -292,6 +294,7 @@ func TestCacheLeaseRefusals(t *testing.T) {
 }
 
 func TestCacheTermsAndReports(t *testing.T) {
+	testcluster.InParallel(t)
 	c, ctx := testcluster.Start(t, 1), t.Context()
 	n, admin := c.Nodes[0], c.Nodes[0].Operator()
 	shop := &rawCaller{t: t, url: urlOf(n), client: cachingClient(t, c, "shop")}
@@ -340,6 +343,7 @@ func TestCacheTermsAndReports(t *testing.T) {
 }
 
 func TestReceiptsCountCallers(t *testing.T) {
+	testcluster.InParallel(t)
 	c, ctx := testcluster.StartWith(t, 3, testcluster.WithProductionTimings), t.Context()
 	c.CreateUser("ada")
 	reader := cachingClient(t, c, "shop")

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build unix && system
 
 package history_test
 
@@ -74,7 +74,7 @@ func TestCallerHistories(t *testing.T) {
 	}
 
 	const each = 15 * time.Second
-	for _, seed := range seeds(t, each, torture(t, each)) {
+	for _, seed := range seeds(t, firstSeed, each, torture(t, each)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s, pool := newStage(t, seed, func(*node.Config) {}), new(tokenPool)
 			var callers []*callerProcess

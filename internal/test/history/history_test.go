@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -143,70 +141,38 @@ func targetOf(n *testcluster.Node) history.Target {
 	return history.Target{Name: n.Name, URL: "http://" + n.Config().HTTP, Client: n.Client()}
 }
 
-// torture returns how long tests may take, if they may take long.
-func torture(t *testing.T, usual time.Duration) time.Duration {
-	t.Helper()
-	if os.Getenv("KEYSTONE_TORTURE") == "" {
-		return usual
-	}
+const (
+	firstSeed     = 1
+	historyLength = 12 * time.Second
+)
 
-	long, err := time.ParseDuration(os.Getenv("KEYSTONE_TORTURE_FOR"))
-	if err != nil {
-		return 10 * time.Minute
-	}
-	return long
-}
-
-// seeds are the ones of KEYSTONE_SEED, or as many as there is time for.
-func seeds(t *testing.T, each, total time.Duration) (all []uint64) {
-	t.Helper()
-	if text := os.Getenv("KEYSTONE_SEED"); text != "" {
-		seed, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return []uint64{seed}
-	}
-
-	for seed := uint64(1); time.Duration(seed)*each <= total; seed++ {
-		if os.Getenv("KEYSTONE_TORTURE") != "" {
-			all = append(all, rand.Uint64())
-			continue
-		}
-		all = append(all, seed)
-	}
-	return all
-}
-
-// TestHistories: whatever is done to the nodes, what clients see of each token can be explained: it was
+// TestOneHistory: whatever is done to the nodes, what clients see of each token can be explained: it was
 // good from its issue on, until it was taken away, and on no node after that. So is a browser session, for which nodes issue and
 // exchange codes, and admit a website's cookie, until it was signed out.
-func TestHistories(t *testing.T) {
-	const each = 12 * time.Second
-	for _, seed := range seeds(t, each, torture(t, 3*each)) {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			s := newStage(t, seed, func(*node.Config) {})
-			ctx, cancel := s.recorder.Enough(t.Context(), each)
-			defer cancel()
+func TestOneHistory(t *testing.T) { checkHistory(t, firstSeed) }
 
-			var nemesis sync.WaitGroup
-			nemesis.Go(func() { history.NewNemesis(s, s.board, s.recorder, seed).Run(ctx) })
-			s.traffic.Run(ctx, seed, 8)
-			nemesis.Wait()
-			s.cluster.WaitReady()
+func checkHistory(t *testing.T, seed uint64) {
+	s := newStage(t, seed, func(*node.Config) {})
+	ctx, cancel := s.recorder.Enough(t.Context(), historyLength)
+	defer cancel()
 
-			if err := s.recorder.Check(); err != nil {
-				t.Errorf("KEYSTONE_SEED=%d shows: %v", seed, err)
-			}
+	var nemesis sync.WaitGroup
+	nemesis.Go(func() { history.NewNemesis(s, s.board, s.recorder, seed).Run(ctx) })
+	s.traffic.Run(ctx, seed, 8)
+	nemesis.Wait()
+	s.cluster.WaitReady()
 
-			t.Logf("seed %d: %s", seed, s.recorder.Count())
-		})
+	if err := s.recorder.Check(); err != nil {
+		t.Errorf("KEYSTONE_SEED=%d shows: %v", seed, err)
 	}
+
+	t.Logf("seed %d: %s", seed, s.recorder.Count())
 }
 
 // TestHistoriesFindAMissingLease: with nodes that answer from an old state, which is what a node without
 // leases does, the same check fails. Otherwise it would show nothing.
 func TestHistoriesFindAMissingLease(t *testing.T) {
+	testcluster.InParallel(t)
 	s := newStage(t, 1, func(c *node.Config) { c.StaleReads = time.Hour })
 	s.cluster.WaitReady()
 	apart := s.cluster.Followers()[0]

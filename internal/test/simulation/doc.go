@@ -9,4 +9,6 @@
 //
 // A seed repeats the faults, but not the order in which goroutines run. So a failed test prints its history, with the nodes' logs.
 // Disk faults affect the Raft log, not the state file.
+//
+// The tests run one seed. The build tag system adds more, and so does make simulate.
 package simulation

@@ -13,7 +13,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed")
-	seedCount = flag.Uint64("seeds", 20, "how many seeds to run")
+	seedCount = flag.Uint64("seeds", 1, "how many seeds to run")
 )
 
 const (
@@ -21,8 +21,10 @@ const (
 	overlappingFaults = 6
 )
 
-func TestSeeds(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
+func TestSeeds(t *testing.T) { runSeeds(t, *firstSeed, *seedCount) }
+
+func runSeeds(t *testing.T, first, count uint64) {
+	for seed := first; seed < first+count; seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			simulate(t, []int{1, 3, 3, 3, 5}[seed%5], func(w *world) { w.runSeed(random) }, frequentSnapshots)
