@@ -13,6 +13,7 @@ import (
 
 // TestWiFiAtCutOffSite has a site whose only link to its center is carried files.
 func TestWiFiAtCutOffSite(t *testing.T) {
+	t.Parallel()
 	f, ctx := startFleet(t, "ada"), t.Context()
 	s := f.startSite("ship", 1, func(c *node.Config) { c.Protocols.RADIUS = "127.0.0.1:0" })
 	device := testradius.Device{T: t, Address: "127.0.0.1"}

@@ -151,6 +151,7 @@ func (d disk) signAgain(t *testing.T, sealer *secret.Sealer, genuine string) str
 }
 
 func TestStolenNodeOpensAndSignsNothing(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	p := startPlace(t, "office", centerURL, 3, testcluster.WithProtocols, func(c *node.Config) { c.Settings.Algorithm = "ES256" })
 	must(p.admin().CreateClient(ctx, api.CreateClientRequest{
@@ -236,6 +237,7 @@ func TestStolenNodeOpensAndSignsNothing(t *testing.T) {
 }
 
 func TestKeysOfCenterAndSiteAreReplaced(t *testing.T) {
+	t.Parallel()
 	ctx, f := t.Context(), startFleet(t, "mira")
 	ship := f.startSite("ship", 1)
 	oldFeed, oldReport := f.feed(ship), must(ship.admin().SiteReport(ctx))(t)

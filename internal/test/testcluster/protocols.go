@@ -20,8 +20,9 @@ func (n *Node) Protocols() authority.Addresses { return n.Running().Protocols() 
 // AuthorityPEM returns the certificate that clients of those listeners have to trust.
 func (n *Node) AuthorityPEM() (text string) {
 	n.t.Helper()
+	operator := n.Operator()
 	testwait.Poll(n.t, n.Name+" has no certificate authority", func() error {
-		listeners, err := n.Operator().Listeners(context.Background())
+		listeners, err := operator.Listeners(context.Background())
 		text = listeners.CACertificate
 		return err
 	})

@@ -141,8 +141,9 @@ func (c *Cluster) finish() {
 func (c *Cluster) WaitReady() {
 	c.t.Helper()
 	for _, n := range c.running() {
+		operator := n.Operator() // each client keeps its connection until the test ends
 		testwait.Poll(c.t, n.Name+" is not ready", func() error {
-			ready, err := n.Operator().Ready(context.Background())
+			ready, err := operator.Ready(context.Background())
 			if err == nil && !ready {
 				return fmt.Errorf("not yet")
 			}

@@ -55,6 +55,7 @@ func awaitMetricLine(t *testing.T, n *testcluster.Node, prefix string) {
 }
 
 func TestDoctorNamesADeadBattery(t *testing.T) {
+	testcluster.InParallel(t)
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			c := testcluster.Start(t, size)
@@ -80,6 +81,7 @@ func TestDoctorNamesADeadBattery(t *testing.T) {
 }
 
 func TestRenewalsAreAnnounced(t *testing.T) {
+	testcluster.InParallel(t)
 	check := func(_ any, err error) {
 		t.Helper()
 		if err != nil {

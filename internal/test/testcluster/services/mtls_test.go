@@ -96,6 +96,7 @@ func (s shower) tokens(at string, form url.Values) (tokens api.TokenResponse) {
 
 // TestMutualTLS: clients authenticate with certificates, and tokens that are bound to one are worth nothing without it (RFC 8705).
 func TestMutualTLS(t *testing.T) {
+	testcluster.InParallel(t)
 	ca, dir := testca.New(t), t.TempDir()
 	ca.Issue(dir, time.Hour)
 	c := testcluster.StartWith(t, 1, func(config *node.Config) {

@@ -18,6 +18,7 @@ import (
 
 // TestTLS: what a node says over TLS, and that a new certificate is served without a pause.
 func TestTLS(t *testing.T) {
+	testcluster.InParallel(t)
 	ca, dir := testca.New(t), t.TempDir()
 	first := ca.Issue(dir, time.Hour)
 	c := testcluster.StartWith(t, 1, func(config *node.Config) {
