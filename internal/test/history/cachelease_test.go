@@ -343,7 +343,6 @@ func TestCacheTermsAndReports(t *testing.T) {
 }
 
 func TestReceiptsCountCallers(t *testing.T) {
-	testcluster.InParallel(t)
 	c, ctx := testcluster.StartWith(t, 3, testcluster.WithProductionTimings), t.Context()
 	c.CreateUser("ada")
 	reader := cachingClient(t, c, "shop")

@@ -46,7 +46,6 @@ func (b *binder) run(ctx context.Context, t *testing.T, bind func() error, confi
 // TestNoBindAfterLockDown binds on every node, with a device password and a remembered one, while a user is locked down. In some
 // rounds a node is cut off just before, and so never hears of it.
 func TestNoBindAfterLockDown(t *testing.T) {
-	testcluster.InParallel(t)
 	board := history.NewSwitchboard()
 	c := testcluster.StartWith(t, 3, func(c *node.Config) {
 		testcluster.WithProtocols(c)
