@@ -12,12 +12,13 @@ import (
 // testUpgradeCheckNamesBreaks runs today's program beside the data of the previous release.
 func testUpgradeCheckNamesBreaks(t *testing.T, program string) {
 	n := newNode(t, release.Last().Program(t)).start()
-	n.run("client", "create", "gateway", "--rate-per-hour", "36000000")
+	n.run("client", "create", "orders", "--kind", "api", "--audience", "urn:orders", "--route", "GET /orders/:id")
 	n.stop()
 
 	n.program = program
 	found := decode[breaks.Result](t, n.run("upgrade", "check", "--json"))
-	if !found.Checked || len(found.Breaks) != 1 || !slices.Equal(found.Breaks[0].Concerns, []string{"gateway"}) {
+	want := []string{"orders (GET /orders/:id)"}
+	if !found.Checked || len(found.Breaks) != 1 || !slices.Equal(found.Breaks[0].Concerns, want) {
 		t.Fatalf("the check has found %+v", found)
 	}
 
