@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"runtime"
 	"strings"
 	"syscall"
@@ -28,8 +29,11 @@ func TestAnonymousRequestsAreCheap(t *testing.T) {
 		_, err := scrypt.Key([]byte("password"), []byte("some salt"), 1<<15, 8, 1, 32)
 		must(t, err)
 	})
+	forAll := worstRequests()
 	for _, r := range httpapi.Routes() {
-		for name, c := range worstRequests(r) {
+		requests := worstPasswords(r)
+		maps.Copy(requests, forAll)
+		for name, c := range requests {
 			took := threadTime(func() { s.server.Handle(c.to(r)) })
 			for range 2 { // an answer that is made once and kept costs nothing later, and noise is not there each time
 				if took > budget {
@@ -61,6 +65,8 @@ func threadTime(f func()) time.Duration {
 	return used() - before
 }
 
+const jsonType, formType = "application/json", "application/x-www-form-urlencoded"
+
 type worstRequest struct{ contentType, authorization, body string }
 
 // to is the request as it reaches a route.
@@ -84,11 +90,10 @@ func (c worstRequest) to(r httpapi.RouteInfo) *fasthttp.RequestCtx {
 }
 
 // worstRequests are the most laborious ones that a route reads to the end.
-func worstRequests(r httpapi.RouteInfo) map[string]worstRequest {
-	const jsonType, formType = "application/json", "application/x-www-form-urlencoded"
+func worstRequests() map[string]worstRequest {
 	part := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
 	jwt := part(`{"alg":"ES256","kid":"`+strings.Repeat("k", 2000)+`"}`) + "." + part(`{"scope":"`+strings.Repeat("read:x ", 1000)+`"}`) + "." + part(strings.Repeat("s", 64))
-	all := map[string]worstRequest{
+	return map[string]worstRequest{
 		"a long JWT":               {"", "Bearer " + jwt, ""},
 		"a long Basic header":      {formType, "Basic " + base64.StdEncoding.EncodeToString([]byte(strings.Repeat("%C3%A9", 1500)+":"+strings.Repeat("%25", 500))), "token=x"},
 		"many parameters":          {formType, "", manyParameters(30_000)},
@@ -97,6 +102,11 @@ func worstRequests(r httpapi.RouteInfo) map[string]worstRequest {
 		"many members":             {jsonType, "", manyMembers(30_000)},
 		"many numbers with digits": {jsonType, "", `{"x":[` + strings.Repeat("1e-300,", 4000) + "1]}"},
 	}
+}
+
+// worstPasswords are the further ones for a route that judges a password.
+func worstPasswords(r httpapi.RouteInfo) map[string]worstRequest {
+	all := map[string]worstRequest{}
 	if !strings.HasSuffix(r.Path, "/register") && !strings.HasSuffix(r.Path, "/confirm") {
 		return all
 	}

@@ -181,7 +181,7 @@ func TestAuditedFields(t *testing.T) {
 func TestEveryDocumentedScopeCanBeGiven(t *testing.T) {
 	s := newStack(t)
 	named := regexp.MustCompile(`\b(read|write|admin):(users|clients|roles|scopes|tokens|permissions|audit|keys|cluster|import|backup|events|profile)\b`)
-	scopes := slices.Compact(slices.Sorted(slices.Values(named.FindAllString(string(httpapi.OpenAPI("test")), -1))))
+	scopes := slices.Compact(slices.Sorted(slices.Values(named.FindAllString(string(theDocument()), -1))))
 	role := get[api.Role](s, post("/admin/roles", `{"name":"all","scopes":["`+strings.Join(scopes, `","`)+`"]}`).as(s.admin.AccessToken))
 	if !slices.Equal(role.Scopes, scopes) || !slices.Contains(scopes, "read:roles") {
 		t.Errorf("the role holds %v of %v", role.Scopes, scopes)

@@ -7,8 +7,10 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +30,12 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/store"
 )
+
+// TestMain lets the heap grow further between collections, because each of them goes through the whole parsed OpenAPI document.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400)
+	m.Run()
+}
 
 // stack is a test node with some users and a client, served from memory.
 type stack struct {
@@ -137,12 +145,20 @@ func (s *stack) serve(serve func(net.Listener) error) *http.Client {
 	return &http.Client{Transport: transport}
 }
 
+// hasPopulated is set by the first stack. The later ones repeat its requests, and so need not hold them against the document.
+var hasPopulated atomic.Bool
+
 // populate makes everybody through the API itself.
 func (s *stack) populate() {
+	isFirst := !hasPopulated.Swap(true)
 	mustDo := func(client *http.Client, r call, into any) {
 		s.t.Helper()
-		if a := s.do(client, r); a.status > 299 || json.Unmarshal([]byte(a.body), into) != nil {
+		req, a := s.send(client, r)
+		if a.status > 299 || json.Unmarshal([]byte(a.body), into) != nil {
 			s.t.Fatalf("%s %s: %d %s", r.method, r.path, a.status, a.body)
+		}
+		if isFirst {
+			record(s.t, client == s.operator, r, req, a)
 		}
 	}
 
@@ -203,7 +219,15 @@ type answer struct {
 	body   string
 }
 
+// do sends a request, and holds it and its answer against the OpenAPI document.
 func (s *stack) do(client *http.Client, c call) answer {
+	s.t.Helper()
+	req, a := s.send(client, c)
+	record(s.t, client == s.operator, c, req, a)
+	return a
+}
+
+func (s *stack) send(client *http.Client, c call) (*http.Request, answer) {
 	s.t.Helper()
 	req, err := http.NewRequest(c.method, "http://keystone.test"+c.path, strings.NewReader(c.json+c.form))
 	must(s.t, err)
@@ -239,9 +263,7 @@ func (s *stack) do(client *http.Client, c call) answer {
 		must(s.t, err)
 	}
 
-	a := answer{resp.StatusCode, resp.Header, string(body)}
-	record(s.t, client == s.operator, c, req, a)
-	return a
+	return req, answer{resp.StatusCode, resp.Header, string(body)}
 }
 
 // get is a public request that must succeed, with its answer decoded.

@@ -17,7 +17,7 @@ import (
 
 func TestOpenAPIIsValid(t *testing.T) {
 	t.Parallel()
-	doc, err := loadDocument(httpapi.OpenAPI("v0-test"))
+	doc, err := loadDocument(theDocument())
 	must(t, err)
 	must(t, doc.Validate(t.Context(), openapi3.EnableMultiError(), openapi3.DisableExamplesValidation())) // TestOpenAPIExamples takes less time
 	if doc.OpenAPI != "3.1.0" || doc.Info.Version != "v0-test" || doc.Servers[0].URL != "/" {
@@ -37,7 +37,7 @@ func TestOpenAPIIsDeterministic(t *testing.T) {
 
 // TestOpenAPIDescribesEveryRoute goes through the table, so that a new route cannot be left out.
 func TestOpenAPIDescribesEveryRoute(t *testing.T) {
-	doc, err := loadDocument(httpapi.OpenAPI("v0-test"))
+	doc, err := loadDocument(theDocument())
 	must(t, err)
 	ids := map[string]string{}
 	for _, r := range httpapi.Routes() {
@@ -82,7 +82,7 @@ func TestOpenAPIDescribesEveryRoute(t *testing.T) {
 // TestOpenAPINamesEveryCode: whoever writes a client finds every word that a refusal can be, with an
 // example. A wrong method has no operation to stand beside, and nothing can be stale where nothing takes If-Match.
 func TestOpenAPINamesEveryCode(t *testing.T) {
-	document := string(httpapi.OpenAPI("v1"))
+	document := string(theDocument())
 	for _, code := range engine.Codes() {
 		if code == "method_not_allowed" || code == "precondition_failed" && !strings.Contains(document, `"IfMatch"`) {
 			continue
@@ -95,7 +95,7 @@ func TestOpenAPINamesEveryCode(t *testing.T) {
 
 // TestOpenAPIReferences: each leads somewhere, and nothing is there that nobody refers to.
 func TestOpenAPIReferences(t *testing.T) {
-	document := httpapi.OpenAPI("v1")
+	document := theDocument()
 	var whole struct {
 		Components map[string]map[string]any `json:"components"`
 	}
@@ -122,7 +122,7 @@ func TestOpenAPIReferences(t *testing.T) {
 // TestOpenAPIExamples: every example of a body is one that its schema allows, without members that the schema does not name.
 func TestOpenAPIExamples(t *testing.T) {
 	t.Parallel()
-	doc, err := loadDocument(sealed(httpapi.OpenAPI("v0-test")))
+	doc, err := loadDocument(sealed(theDocument()))
 	must(t, err)
 	bodies := map[*openapi3.MediaType]string{} // operations share refusals
 	add := func(where string, content openapi3.Content) {
@@ -172,7 +172,7 @@ func TestSchemas(t *testing.T) {
 		} `json:"components"`
 	}
 
-	must(t, json.Unmarshal(httpapi.OpenAPI("v1"), &whole))
+	must(t, json.Unmarshal(theDocument(), &whole))
 	all := whole.Components.Schemas
 	f := func(schema, member, kind, format string, required bool) {
 		t.Helper()
@@ -209,7 +209,7 @@ func TestSchemas(t *testing.T) {
 func TestOpenAPIArraysHaveItems(t *testing.T) {
 	t.Parallel()
 	var document any
-	must(t, json.Unmarshal(httpapi.OpenAPI("v0-test"), &document))
+	must(t, json.Unmarshal(theDocument(), &document))
 
 	var walk func(path string, value any)
 	walk = func(path string, value any) {

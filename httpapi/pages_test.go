@@ -7,14 +7,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/keystone-auth/keystone/httpapi"
 )
 
 // TestDocumentIsServed: whole or compressed, and not again to who has it.
 func TestDocumentIsServed(t *testing.T) {
 	s := newStack(t)
-	want := httpapi.OpenAPI("v0-test")
+	want := theDocument()
 	at := call{method: "GET", path: "/openapi.json"}
 	plain := s.do(s.public, at.sending("Accept-Encoding", "identity"))
 	if plain.status != 200 || plain.body != string(want) || plain.header.Get("Content-Type") != "application/json" || plain.header.Get("Content-Encoding") != "" {

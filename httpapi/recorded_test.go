@@ -29,16 +29,19 @@ type contract struct {
 	options           openapi3filter.Options
 }
 
+// theDocument is the OpenAPI document of a stack. Tests must not change it.
+var theDocument = sync.OnceValue(func() []byte { return httpapi.OpenAPI("v0-test") })
+
 // theContract is made once, for all tests: the document is the same for all servers.
 var theContract = sync.OnceValues(func() (*contract, error) {
 	for _, kind := range []string{"application/x-ndjson", "application/token-introspection+jwt", "application/revocations+jwt"} {
 		openapi3filter.RegisterBodyDecoder(kind, openapi3filter.PlainBodyDecoder)
 	}
-	requests, err := loadDocument(httpapi.OpenAPI("v0-test"))
+	requests, err := loadDocument(theDocument())
 	if err != nil {
 		return nil, err
 	}
-	answers, err := loadDocument(sealed(httpapi.OpenAPI("v0-test")))
+	answers, err := loadDocument(sealed(theDocument()))
 	if err != nil {
 		return nil, err
 	}

@@ -358,8 +358,23 @@ var fixedHeaders = [][2][]byte{
 }
 
 // commonHead returns the headers that all responses of a route share. Copying them at once costs a third as much as
-// setting them one by one.
+// setting them one by one. Routes share the result, so the caller must not change it.
 func commonHead(rt *Route) *fasthttp.ResponseHeader {
+	return commonHeads[headKind{noStore: rt.NoStore, anyOrigin: rt.AnyOrigin}]
+}
+
+// headKind has the properties of a route that decide its common headers.
+type headKind struct{ noStore, anyOrigin bool }
+
+var commonHeads = func() map[headKind]*fasthttp.ResponseHeader {
+	heads := map[headKind]*fasthttp.ResponseHeader{}
+	for _, kind := range []headKind{{false, false}, {false, true}, {true, false}, {true, true}} {
+		heads[kind] = newHead(kind)
+	}
+	return heads
+}()
+
+func newHead(kind headKind) *fasthttp.ResponseHeader {
 	h := new(fasthttp.ResponseHeader)
 	h.SetNoDefaultContentType(true)
 
@@ -367,10 +382,10 @@ func commonHead(rt *Route) *fasthttp.ResponseHeader {
 		h.SetCanonical(kv[0], kv[1])
 	}
 
-	if rt.NoStore {
+	if kind.noStore {
 		noStore(h)
 	}
-	if rt.AnyOrigin {
+	if kind.anyOrigin {
 		h.Set(fasthttp.HeaderAccessControlAllowOrigin, "*")
 		h.Set(fasthttp.HeaderAccessControlExposeHeaders, corsAnswerHeaders)
 	}
