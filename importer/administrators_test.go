@@ -9,6 +9,7 @@ import (
 )
 
 func TestDatabaseJoinsOnlyItsOwnProtectedGroups(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `CREATE TABLE teams (user_id int, name text);
 		INSERT INTO users VALUES (3, 'cem');
 		INSERT INTO teams VALUES (1, 'Finance'), (2, 'Admins'), (3, 'Payroll')`)

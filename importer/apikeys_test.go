@@ -18,8 +18,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
@@ -97,11 +97,11 @@ func (a *application) syncKeys(sql string) error {
 
 func (a *application) gateway(authorization string) int {
 	a.Helper()
-	r, err := http.NewRequestWithContext(a.Context(), http.MethodGet, "http://"+a.node.Config().HTTP+"/api/v1/auth/verify?application=shop", http.NoBody)
+	r, err := http.NewRequestWithContext(a.Context(), http.MethodGet, a.node.URL()+"/api/v1/auth/verify?application=shop", http.NoBody)
 	a.check(err)
 	r.Header.Set("Authorization", authorization)
 
-	answer, err := (&http.Client{Transport: testcluster.OnlyNode(a.node)}).Do(r)
+	answer, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(r)
 	a.check(err)
 	a.check(answer.Body.Close())
 	return answer.StatusCode
@@ -126,6 +126,7 @@ func (a *application) expectKey(works bool, key, when string) (said api.Introspe
 }
 
 func TestKeysOfDjangoRESTFramework(t *testing.T) {
+	t.Parallel()
 	a := applicationWithKeys(t, fmt.Sprintf(`ALTER TABLE users ADD is_active boolean NOT NULL DEFAULT true;
 		INSERT INTO users VALUES (3, 'cy', NULL, false), (4, 'di', NULL, true);
 		CREATE TABLE authtoken_token (key varchar(40) PRIMARY KEY, created timestamptz NOT NULL DEFAULT now(), user_id int NOT NULL UNIQUE REFERENCES users);
@@ -186,6 +187,7 @@ func TestKeysOfDjangoRESTFramework(t *testing.T) {
 }
 
 func TestKeysOfLaravelSanctum(t *testing.T) {
+	t.Parallel()
 	a := applicationWithKeys(t, fmt.Sprintf(`CREATE TABLE personal_access_tokens (id bigserial PRIMARY KEY, tokenable_type varchar(255) NOT NULL,
 			tokenable_id bigint NOT NULL, name text NOT NULL, token varchar(64) NOT NULL UNIQUE, abilities text,
 			last_used_at timestamp(0), expires_at timestamp(0), created_at timestamp(0), updated_at timestamp(0));
@@ -221,7 +223,7 @@ func TestKeysOfLaravelSanctum(t *testing.T) {
 	a.change(follow.Polling, `UPDATE personal_access_tokens SET expires_at = now() - interval '2 days' WHERE id = 2`)
 	a.expectKey(false, "2|"+oldKey("bob"), "after the source has ended it")
 
-	second := &application{T: t, url: testpostgres.Database(t), node: testcluster.Start(t, 1).Nodes[0]}
+	second := &application{T: t, url: testpostgres.Database(t), node: testnode.New(t)}
 	_, err := export.Run(t.Context(), second.url, testimport.SnapshotOf(a.node), export.Options{})
 	a.check(err)
 	second.importAll()
@@ -231,6 +233,7 @@ func TestKeysOfLaravelSanctum(t *testing.T) {
 }
 
 func TestKeysThatAreNotImported(t *testing.T) {
+	t.Parallel()
 	digest := sha256.Sum256([]byte(oldKey("good")))
 	for _, c := range []struct{ field, kind, good, rows, reasons string }{
 		{
@@ -265,6 +268,7 @@ func TestKeysThatAreNotImported(t *testing.T) {
 }
 
 func TestLimitAndBrakeOfKeys(t *testing.T) {
+	t.Parallel()
 	key := func(n int) string { return fmt.Sprintf("the-key-with-the-number-%d", n) }
 	a := applicationWithKeys(t, `CREATE TABLE api_keys AS SELECT n, 'the-key-with-the-number-' || n AS key, 1 AS user_id,
 		'shop' AS application, now() - n * interval '1 day' AS last_used, false AS revoked FROM generate_series(1, 22) n`)

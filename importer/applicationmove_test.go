@@ -14,8 +14,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
 	"github.com/keystone-auth/keystone/importer/verify"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
@@ -24,12 +24,12 @@ type application struct {
 	*testing.T
 	url     string
 	mapping mapping.Mapping
-	node    *testcluster.Node
+	node    *testnode.Node
 }
 
 func newApplication(t *testing.T, tables string) *application {
 	t.Helper()
-	a := &application{T: t, url: testpostgres.Database(t), node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, url: testpostgres.Database(t), node: testnode.New(t)}
 	testimport.Execute(t, a.url, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text); INSERT INTO users VALUES (1, 'ann'), (2, 'bob');`+tables)
 	return a
 }
@@ -75,6 +75,7 @@ func (a *application) change(method, sql string) {
 }
 
 func TestGroupsOfAnApplication(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `CREATE TABLE teams (no int PRIMARY KEY, name text); INSERT INTO teams VALUES (1, 'Night shift'), (2, 'Day');
 		CREATE TABLE team_members (team_id int, user_id int, PRIMARY KEY (team_id, user_id)); INSERT INTO team_members VALUES (1, 1), (2, 2)`)
 
@@ -96,6 +97,7 @@ func TestGroupsOfAnApplication(t *testing.T) {
 }
 
 func TestDecisionsInImportSyncAndVerify(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `ALTER TABLE users ADD role text DEFAULT 'clerk', ADD expires_at timestamptz DEFAULT now() + interval '1 year';
 		CREATE TABLE settings (user_id int, name text, value text); CREATE TABLE bans (user_id int);
 		CREATE TABLE teams (id int PRIMARY KEY, name text); INSERT INTO teams VALUES (1, 'Night');
@@ -139,6 +141,7 @@ func TestDecisionsInImportSyncAndVerify(t *testing.T) {
 }
 
 func TestSaltsInTheirOwnColumn(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `ALTER TABLE users ADD salt text DEFAULT 'saltpepper', ADD password_algorithm text DEFAULT '$pbkdf2-sha256$i=1000,l=50$'`)
 	key, err := pbkdf2.Key(sha256.New, "kestrel", []byte("saltpepper"), 1000, 50)
 	a.check(err)

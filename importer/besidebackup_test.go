@@ -16,13 +16,14 @@ import (
 	"github.com/keystone-auth/keystone/importer/schema"
 	"github.com/keystone-auth/keystone/internal/ops/backuptable"
 	"github.com/keystone-auth/keystone/internal/ops/continuous"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
 // The continuous backup may share its database with the old service, or with an export.
 func TestImportsAndExportsIgnoreTheBackupTable(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	emptyDraft := draftText(t, database)
 	addBackupRow := backupTableOfManual(t, database)
@@ -33,9 +34,9 @@ func TestImportsAndExportsIgnoreTheBackupTable(t *testing.T) {
 		t.Errorf("the backup has changed the draft for an empty database:\n%s", diff)
 	}
 
-	origin := testcluster.Start(t, 1)
+	origin := testnode.New(t)
 	origin.CreateUser("ada")
-	snapshot := &export.Snapshot{Store: origin.Nodes[0].Running().Store(), ClusterID: "origin"}
+	snapshot := &export.Snapshot{Store: origin.Store(), ClusterID: "origin"}
 	for _, overwrite := range []bool{false, true} {
 		if _, err := export.Run(t.Context(), database, snapshot, export.Options{Overwrite: overwrite}); err != nil {
 			t.Fatalf("an export with Overwrite %v: %v", overwrite, err)
@@ -69,7 +70,7 @@ func TestImportsAndExportsIgnoreTheBackupTable(t *testing.T) {
 // syncBesideBackup adds three rows to the backup, one for each way to sync.
 func syncBesideBackup(t *testing.T, database string, addBackupRow func()) {
 	t.Helper()
-	c := testcluster.StartWith(t, 1, withoutDefaultRole)
+	n := testnode.NewWith(t, testnode.Options{Node: withoutDefaultRole})
 	testimport.Execute(t, database, "CREATE PUBLICATION everything FOR ALL TABLES")
 
 	for i, way := range []struct{ method, publication string }{
@@ -77,7 +78,7 @@ func syncBesideBackup(t *testing.T, database string, addBackupRow func()) {
 		{follow.Logical, "everything"},
 		{follow.Polling, follow.DefaultPublication},
 	} {
-		o := testimport.Syncing(t, c.Nodes[0])
+		o := testimport.Syncing(t, n)
 		o.Method = way.method
 		o.Publication = way.publication
 		testimport.CaughtUp(t, database, o)
@@ -85,7 +86,7 @@ func syncBesideBackup(t *testing.T, database string, addBackupRow func()) {
 		addBackupRow()
 		testimport.Execute(t, database, testimport.NewUser(i))
 		testimport.CaughtUp(t, database, o)
-		testimport.Same(t, database, c)
+		testimport.Same(t, database, n)
 	}
 
 	const published = "SELECT count(*) FROM pg_publication_tables WHERE tablename = 'keystone_backups' AND pubname <> 'everything'"

@@ -6,12 +6,13 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
 func TestBanOnKeystoneLoginReachesImportingClusters(t *testing.T) {
+	t.Parallel()
 	must := func(_ any, err error) {
 		t.Helper()
 		if err != nil {
@@ -19,7 +20,7 @@ func TestBanOnKeystoneLoginReachesImportingClusters(t *testing.T) {
 		}
 	}
 	database := testpostgres.Database(t)
-	first, standby := testcluster.Start(t, 1).Nodes[0], testcluster.Start(t, 1).Nodes[0]
+	first, standby := testnode.New(t), testnode.New(t)
 	must(standby.Operator().ChangeSettings(t.Context(), map[string]*string{"KEYSTONE_PUBLIC_URL": new("https://standby.example")}))
 	checkBanned := func(after string, want bool) {
 		t.Helper()
@@ -29,7 +30,7 @@ func TestBanOnKeystoneLoginReachesImportingClusters(t *testing.T) {
 	}
 	must(first.Operator().ChangeSettings(t.Context(), map[string]*string{iam.CommandLineSetting: new("false")}))
 	must(export.Run(t.Context(), database, &export.Snapshot{
-		Store:     first.Running().Store(),
+		Store:     first.Store(),
 		ClusterID: "first",
 	}, export.Options{}))
 

@@ -15,21 +15,23 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer/fill"
 	"github.com/keystone-auth/keystone/importer/postgres"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
+	"github.com/keystone-auth/keystone/internal/test/testport"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
 // TestConflicts: what is done with rows whose names are others'.
 func TestConflicts(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	filled, err := fill.Into(t.Context(), database, fill.Options{Users: 100, Roles: 3, Clients: 3, Messy: true, Seed: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	c := testcluster.Start(t, 1)
-	o := testimport.Options(t, c.Nodes...)
+	n := testnode.New(t)
+	o := testimport.Options(t, n)
 	o.OnConflict = api.ConflictFail
 	report, err := testimport.Open(t, database).Import(t.Context(), o)
 	if client.CodeOf(err) != "conflict" || report.Finished {
@@ -39,7 +41,7 @@ func TestConflicts(t *testing.T) {
 		t.Errorf("the refusal names nobody: %v", err)
 	}
 
-	before := testimport.CountUsers(t, c.Nodes[0])
+	before := testimport.CountUsers(t, n)
 	o.OnConflict, o.Batch = api.ConflictRename, 7
 	if report, err = testimport.Open(t, database).Import(t.Context(), o); err != nil {
 		t.Fatal(err)
@@ -56,7 +58,7 @@ func TestConflicts(t *testing.T) {
 		t.Errorf("%d are renamed: %+v", renamed, report.Tables)
 	}
 
-	after := testimport.CountUsers(t, c.Nodes[0]) - before
+	after := testimport.CountUsers(t, n) - before
 	if want := filled.Users; after != want {
 		t.Errorf("%d users came, of %d", after, want)
 	}
@@ -65,12 +67,13 @@ func TestConflicts(t *testing.T) {
 // TestWhoElse: two imports of one source do not get in each other's way unnoticed, and a cluster that does not
 // answer, or does not let the caller, is told of at once.
 func TestWhoElse(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	if _, err := fill.Into(t.Context(), database, fill.Options{Users: 100, Roles: 3, Clients: 3, Seed: 3}); err != nil {
 		t.Fatal(err)
 	}
-	c := testcluster.Start(t, 1)
-	o := testimport.Options(t, c.Nodes...)
+	n := testnode.New(t)
+	o := testimport.Options(t, n)
 	o.Batch = 10
 	other := o
 	once := &interruptions{list: []interruption{{500, func() {
@@ -84,11 +87,11 @@ func TestWhoElse(t *testing.T) {
 	}
 
 	stranger := o
-	stranger.Nodes = []*client.Client{c.Nodes[0].Client()}
+	stranger.Nodes = []*client.Client{n.Client()}
 	if _, err := testimport.Open(t, database).Import(t.Context(), stranger); client.CodeOf(err) == "" {
 		t.Errorf("%v", err)
 	}
-	nobody, err := client.New("http://" + testcluster.FreeAddress(t))
+	nobody, err := client.New("http://" + testport.Free(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,13 +104,14 @@ func TestWhoElse(t *testing.T) {
 
 // TestTokens: refresh tokens that are alive come with their users, and others do not.
 func TestTokens(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	if _, err := fill.Into(t.Context(), database, fill.Options{Users: 60, Roles: 3, Clients: 3, Tokens: 25, Seed: 4}); err != nil {
 		t.Fatal(err)
 	}
 
-	c := testcluster.Start(t, 1)
-	o := testimport.Options(t, c.Nodes...)
+	n := testnode.New(t)
+	o := testimport.Options(t, n)
 	o.Sessions = true
 	report, err := testimport.Open(t, database).Import(t.Context(), o)
 	if err != nil {
@@ -122,6 +126,7 @@ func TestTokens(t *testing.T) {
 
 // TestName: two databases never share a cursor.
 func TestName(t *testing.T) {
+	t.Parallel()
 	a, b := testpostgres.Database(t), testpostgres.Database(t)
 	names := map[string]bool{}
 	for _, database := range []string{a, b} {
@@ -156,6 +161,7 @@ func TestName(t *testing.T) {
 // TestKeysOfTheSource: notes name users by the keys that they have at the source, and a deleted user's hash is not taken for
 // that of somebody alive who has the same name.
 func TestKeysOfTheSource(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	conn, err := pgx.Connect(t.Context(), database)
 	if err != nil {
@@ -179,7 +185,7 @@ func TestKeysOfTheSource(t *testing.T) {
 		t.Errorf("a deleted user has the hash %q, %v", hash, err)
 	}
 
-	report, err := source.Import(t.Context(), testimport.Options(t, testcluster.Start(t, 1).Nodes...))
+	report, err := source.Import(t.Context(), testimport.Options(t, testnode.New(t)))
 	if err != nil {
 		t.Fatal(err)
 	}

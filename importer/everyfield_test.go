@@ -17,8 +17,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/importer/verify"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -498,6 +498,7 @@ var ignoreNotCarried = cmp.FilterPath(func(p cmp.Path) bool {
 }, cmp.Ignore())
 
 func TestEveryFieldSurvivesExportAndImport(t *testing.T) {
+	t.Parallel()
 	must := func(_ any, err error) {
 		t.Helper()
 		if err != nil {
@@ -528,7 +529,7 @@ func TestEveryFieldSurvivesExportAndImport(t *testing.T) {
 		}
 	}
 
-	database, second := testpostgres.Database(t), testcluster.Start(t, 1).Nodes[0]
+	database, second := testpostgres.Database(t), testnode.New(t)
 	snapshot := &export.Snapshot{Store: first, ClusterID: "first"}
 	var provider api.ProviderRequest
 	must(nil, json.Unmarshal([]byte(`{"kind":"github","name":"local","client_id":"id","client_secret":"secret"}`), &provider))
@@ -545,7 +546,7 @@ func TestEveryFieldSurvivesExportAndImport(t *testing.T) {
 			t.Fatalf("round %d: %v: %+v, %+v", round, err, sum, report.Reasons)
 		}
 	}
-	must(nil, second.Running().Store().View(func(r *store.Reader) error {
+	must(nil, second.Store().View(func(r *store.Reader) error {
 		for i, want := range rows {
 			if got, _ := finders[i](r); !cmp.Equal(want, got, ignoreNotCarried) {
 				return fmt.Errorf("-exported +imported:\n%s", cmp.Diff(want, got, ignoreNotCarried))
@@ -553,7 +554,7 @@ func TestEveryFieldSurvivesExportAndImport(t *testing.T) {
 		}
 		return nil
 	}))
-	must(nil, second.Running().Store().Check())
+	must(nil, second.Store().Check())
 	if testimport.Number(t, database, "SELECT count(*) FROM pg_class WHERE relname IN ('keystone_factors', 'linked_identities')") != 0 {
 		t.Error("tables that were not asked for are left")
 	}

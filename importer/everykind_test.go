@@ -14,8 +14,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/verify"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -133,6 +133,7 @@ var onlyForReports = []string{"keystone_audit", "keystone_export", "keystone_mig
 
 // TestEveryKindReachesEveryCopy: verify finds each change, and every way of copying makes it, while a sync keeps running.
 func TestEveryKindReachesEveryCopy(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{"import", follow.Logical, follow.Polling} {
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()
@@ -198,7 +199,7 @@ func copyEveryKind(t *testing.T, method string) {
 	if left, err := target.Operator().Groups(t.Context(), client.ListQuery{}); err != nil || len(left.Groups) > 0 {
 		t.Errorf("groups are left: %+v, %v", left.Groups, err)
 	}
-	if err := target.Running().Store().Check(); err != nil {
+	if err := target.Store().Check(); err != nil {
 		t.Error(err)
 	}
 
@@ -283,8 +284,8 @@ func exportedOrigin(t *testing.T) (database string, exported func(func(origin)))
 	return database, exported
 }
 
-func originTarget(t *testing.T) *testcluster.Node {
-	n := testcluster.Start(t, 1).Nodes[0]
+func originTarget(t *testing.T) *testnode.Node {
+	n := testnode.New(t)
 	var provider api.ProviderRequest
 	err := json.Unmarshal([]byte(`{"kind":"github","name":"local","client_id":"id","client_secret":"secret"}`), &provider)
 	if err == nil {

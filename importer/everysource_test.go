@@ -15,8 +15,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/importfile"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -65,6 +65,7 @@ mjones m@x.example Jones true [Sales]
 ned ned@x.example Neu false [Payroll]`}
 
 func TestOneTableGivesTheSameAccountsFromEverySource(t *testing.T) {
+	t.Parallel()
 	for seed, source := range []string{"csv", "xlsx", "json", "database", "sync"} {
 		t.Run(source, func(t *testing.T) {
 			a, random := staffApplication(t, source), rand.New(rand.NewPCG(uint64(seed), 1))
@@ -86,7 +87,7 @@ func TestOneTableGivesTheSameAccountsFromEverySource(t *testing.T) {
 
 func staffApplication(t *testing.T, source string) *application {
 	if source != "database" && source != "sync" {
-		return &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+		return &application{T: t, node: testnode.New(t)}
 	}
 
 	a := newApplication(t, "ALTER TABLE users ADD email text, ADD last_name text, ADD is_active bool, "+

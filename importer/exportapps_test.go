@@ -15,8 +15,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/importer/fill"
 	"github.com/keystone-auth/keystone/importer/mapping"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 )
 
 // keycloakApp is an authenticator app as Keycloak stores it: the secret is the key itself, and not its Base32 text.
@@ -38,7 +38,7 @@ func fromKeycloak(t *testing.T, database string) *importer.Source {
 }
 
 // checkApps looks at the exported table, and logs in with the app.
-func checkApps(t *testing.T, exported string, n *testcluster.Node) {
+func checkApps(t *testing.T, exported string, n *testnode.Node) {
 	t.Helper()
 	got := lines(t, exported, "authenticator_apps JOIN users u ON u.id = user_id", "username, secret, encoding, type, algorithm, digits, period, name")
 

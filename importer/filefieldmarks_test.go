@@ -9,8 +9,8 @@ import (
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/importfile"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 )
 
 func (a *application) importText(text string) {
@@ -30,9 +30,10 @@ func (a *application) importTextAs(name, text string) {
 }
 
 func TestFieldStaysUntilItChangesInTheFile(t *testing.T) {
+	t.Parallel()
 	const header = "username,first_name,last_name,phone,locale,attributes.department,attributes.loginShell,expires_at\n"
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText(header + "bob,Robert,Hill,+436601234567,de,Sales,,")
 
 	own := api.ProfileChange{
@@ -70,6 +71,7 @@ func TestFieldStaysUntilItChangesInTheFile(t *testing.T) {
 }
 
 func TestFilesWithChangingColumns(t *testing.T) {
+	t.Parallel()
 	const (
 		shell   = iam.ShellAttribute
 		nologin = "/sbin/nologin"
@@ -77,7 +79,7 @@ func TestFilesWithChangingColumns(t *testing.T) {
 		restricted = "map[loginShell:/sbin/nologin]"
 	)
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	for _, c := range []struct {
 		username         string
 		first            string // columns, then values
@@ -133,7 +135,8 @@ func TestFilesWithChangingColumns(t *testing.T) {
 }
 
 func TestNewColumnBringsBackAValueThatWasRemoved(t *testing.T) {
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	t.Parallel()
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText("username,locale\nbob,de")
 	a.setHere("bob", iam.ShellAttribute, "/sbin/nologin")
 	a.importText("username,locale\nbob,de")
@@ -145,7 +148,8 @@ func TestNewColumnBringsBackAValueThatWasRemoved(t *testing.T) {
 }
 
 func TestNullInAJSONFile(t *testing.T) {
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	t.Parallel()
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText(`[{"username": "bob", "locale": "de", "attributes.tier": "gold", "roles": ["ops"]}]`)
 	a.importText(`[{"username": "bob", "locale": null, "attributes.tier": null, "roles": null}]`)
 	a.expectProfile("bob", "map[]")
@@ -156,9 +160,10 @@ func TestNullInAJSONFile(t *testing.T) {
 }
 
 func TestColumnThatReturnsUnchangedKeepsEdits(t *testing.T) {
+	t.Parallel()
 	const whole = "username,email,roles,groups\nbob,bob@old.example,ops,Deck\ncem,cem@old.example,cook,Galley"
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText(whole)
 
 	operator := a.node.Operator()

@@ -5,10 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 )
 
 func TestOnlyTheColumnThatDisabledAUserEnablesThem(t *testing.T) {
+	t.Parallel()
 	const (
 		inactive  = "username,is_active\nNAME,no"
 		active    = "username,is_active\nNAME,yes"
@@ -22,7 +23,7 @@ func TestOnlyTheColumnThatDisabledAUserEnablesThem(t *testing.T) {
 		directory = "username,userAccountControl\nNAME,514"
 	)
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	for i, c := range []struct {
 		files   []string
 		enabled bool

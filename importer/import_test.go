@@ -21,6 +21,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
@@ -51,6 +52,7 @@ func (i *interruptions) progress(p importer.Progress) {
 // TestImportSurvives: the importer is stopped and frozen, the leader and the database go away; in the end every row is
 // there exactly once, and each bad one is told of.
 func TestImportSurvives(t *testing.T) {
+	t.Parallel()
 	server := testpostgres.New(t)
 	database := server.Database(t)
 	users := 10_000
@@ -129,6 +131,7 @@ func TestImportSurvives(t *testing.T) {
 // TestBeforeAndAfter: a dry run says what would come of an import and keeps nothing; the import comes to just that; and one more
 // brings what has changed since.
 func TestBeforeAndAfter(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	filled, err := fill.Into(t.Context(), database, fill.Options{
 		Users:   1500,
@@ -141,9 +144,9 @@ func TestBeforeAndAfter(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c := testcluster.Start(t, 1)
-	dryRun(t, c, database, filled)
-	report, err := testimport.Open(t, database).Import(t.Context(), testimport.Options(t, c.Nodes...))
+	n := testnode.New(t)
+	dryRun(t, n, database, filled)
+	report, err := testimport.Open(t, database).Import(t.Context(), testimport.Options(t, n))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,14 +154,14 @@ func TestBeforeAndAfter(t *testing.T) {
 		t.Errorf("%+v", sum)
 	}
 
-	runAgain(t, c, database)
+	runAgain(t, n, database)
 }
 
 // dryRun expects the report of a whole import, and that nothing was kept.
-func dryRun(t *testing.T, c *testcluster.Cluster, database string, filled fill.Filled) {
+func dryRun(t *testing.T, n *testnode.Node, database string, filled fill.Filled) {
 	t.Helper()
-	before := testimport.CountUsers(t, c.Nodes[0])
-	o := testimport.Options(t, c.Nodes...)
+	before := testimport.CountUsers(t, n)
+	o := testimport.Options(t, n)
 	o.DryRun = true
 	report, err := testimport.Open(t, database).Import(t.Context(), o)
 	if err != nil {
@@ -167,10 +170,10 @@ func dryRun(t *testing.T, c *testcluster.Cluster, database string, filled fill.F
 	if got, want := counts(report, "user"), (importer.Counts{Kind: "user", Read: filled.Users, Created: filled.Users - refusedUsers(filled), Refused: refusedUsers(filled)}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	if after := testimport.CountUsers(t, c.Nodes[0]); after != before {
+	if after := testimport.CountUsers(t, n); after != before {
 		t.Errorf("the dry run brought %d users", after-before)
 	}
-	if _, err := c.Nodes[0].Operator().ImportState(t.Context(), "old"); client.CodeOf(err) != "not_found" {
+	if _, err := n.Operator().ImportState(t.Context(), "old"); client.CodeOf(err) != "not_found" {
 		t.Errorf("the dry run left a cursor: %v", err)
 	}
 }
@@ -246,7 +249,7 @@ func checkImported(t *testing.T, c *testcluster.Cluster, database string, filled
 }
 
 // missingFrom goes through the users of a source and of a node side by side, and returns the ids of those that the node lacks.
-func missingFrom(t *testing.T, database string, n *testcluster.Node) (missing []string) {
+func missingFrom(t *testing.T, database string, n testimport.Node) (missing []string) {
 	t.Helper()
 	conn, err := pgx.Connect(t.Context(), database)
 	if err != nil {
@@ -307,16 +310,16 @@ func missingFrom(t *testing.T, database string, n *testcluster.Node) (missing []
 }
 
 // runAgain imports the same database once more: what has changed there is updated, and nothing else.
-func runAgain(t *testing.T, c *testcluster.Cluster, database string) {
+func runAgain(t *testing.T, n *testnode.Node, database string) {
 	t.Helper()
 	for _, username := range []string{"person0000030", "person0000039", "person0000049", "person0000059"} { // a form of hash each
-		if _, err := c.Nodes[0].Client().Login(t.Context(), api.TokenRequest{Username: username, Password: fill.Password}); err != nil {
+		if _, err := n.Client().Login(t.Context(), api.TokenRequest{Username: username, Password: fill.Password}); err != nil {
 			t.Errorf("%s: %v", username, err)
 		}
 	}
 
 	testimport.Execute(t, database, "UPDATE users SET display_name = 'Changed' WHERE username = 'person0000030'")
-	report, err := testimport.Open(t, database).Import(t.Context(), testimport.Options(t, c.Nodes...))
+	report, err := testimport.Open(t, database).Import(t.Context(), testimport.Options(t, n))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -324,7 +327,7 @@ func runAgain(t *testing.T, c *testcluster.Cluster, database string) {
 		t.Errorf("%+v", sum)
 	}
 
-	for u := range testimport.UsersOf(t, c.Nodes[0]) {
+	for u := range testimport.UsersOf(t, n) {
 		if u.Username == "person0000030" && u.DisplayName != "Changed" {
 			t.Errorf("%+v", u)
 		}

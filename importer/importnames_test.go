@@ -7,6 +7,7 @@ import (
 )
 
 func TestDryRunFindsTheSameDuplicatesAsTheImport(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, `ALTER TABLE users ADD email text;
 		UPDATE users SET email = (ARRAY['', '', ' ', ' ', 'n/a', 'n/a', 'a@example.org', ' A@example.org', 'b@example.org', 'c@example.org'])[id];

@@ -11,6 +11,7 @@ import (
 )
 
 func TestNamedFieldStaysUntilItChangesAtTheSource(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, staffColumns+"ALTER TABLE users ADD shell text DEFAULT '/bin/sh'")
 	a.mapColumns("{attributes.department: department, attributes.loginShell: shell, phone: phone, locale: language}")
 	a.importAll()
@@ -32,6 +33,7 @@ func TestNamedFieldStaysUntilItChangesAtTheSource(t *testing.T) {
 }
 
 func TestRowWithoutProfileFieldsHasThemAll(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, staffColumns)
 	row := api.ImportUser{ID: iam.NewID().String(), Username: "cid", Email: "cid@old.example", Active: true}
 	cursor := ""
@@ -61,6 +63,7 @@ func TestRowWithoutProfileFieldsHasThemAll(t *testing.T) {
 }
 
 func TestDryRunOfNewlyNamedFields(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, staffColumns+"UPDATE users SET department = NULL WHERE id = 2")
 	a.mapColumns("{}")
 	a.importAll()
@@ -87,6 +90,7 @@ func TestDryRunOfNewlyNamedFields(t *testing.T) {
 }
 
 func TestDatabaseChangesANameAndNotTheBio(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, "ALTER TABLE users ADD last_name text DEFAULT 'Hill', ADD bio text DEFAULT 'Sells'")
 	a.mapColumns("{}")
 	a.importAll()

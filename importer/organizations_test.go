@@ -16,8 +16,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/importfile"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -62,6 +62,7 @@ func (a *application) organizations() (all []iam.Organization) {
 }
 
 func TestMappingNamesEachPersonsOrganization(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `ALTER TABLE users ADD customer text; UPDATE users SET customer = 'Acme' WHERE id = 1`)
 	a.mapColumns("{organization: customer}")
 
@@ -79,12 +80,13 @@ func TestMappingNamesEachPersonsOrganization(t *testing.T) {
 }
 
 func TestCompaniesWithSimilarTitlesStayApart(t *testing.T) {
+	t.Parallel()
 	titles := []string{
 		"Acme Ltd", "ACME, Ltd.", "东方", "西方", "17", "8f14e45f-ceea-467f-a0e6-1b2c3d4e5f60",
 		strings.Repeat("long ", 60) + "north", strings.Repeat("long ", 60) + "south",
 	}
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	for _, prefix := range []string{"first", "second"} {
 		file := "username,organization\n"
 		for i, title := range titles {
@@ -102,9 +104,10 @@ func TestCompaniesWithSimilarTitlesStayApart(t *testing.T) {
 }
 
 func TestFileKeepsOrganizationsApart(t *testing.T) {
+	t.Parallel()
 	const header = "username,organization,groups,expires_at\n"
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText(header + "ann,acme,org/acme/Sales;org/acme,\nbob,beta,org/acme/Sales;group/Everybody,\ncy,gone,,no date")
 	a.expectPlace("ann", "acme true [org/acme org/acme/Sales]")
 	a.expectPlace("bob", "beta true [Everybody org/beta]")
@@ -148,7 +151,8 @@ func (a *application) importChosen(text string, isDryRun bool) importer.Outcome 
 }
 
 func TestPersonInTwoRowsCountsOnce(t *testing.T) {
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	t.Parallel()
+	a := &application{T: t, node: testnode.New(t)}
 
 	if o := a.importChosen("username,organization\nann,acme\nann,bolt\nbob,acme\nbob,acme", false); o.Users != 2 {
 		t.Errorf("the outcome is %+v", o)
@@ -156,9 +160,10 @@ func TestPersonInTwoRowsCountsOnce(t *testing.T) {
 }
 
 func TestColumnOfAnEarlierImportMovesNobodyByAccident(t *testing.T) {
+	t.Parallel()
 	const header = "username,Organization\n"
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	_, err := a.importColumns(header+"ann,Acme Ltd", map[string]string{"organization": ""}, false)
 	a.check(err)
 	a.importText(header + "joe,Beta")
@@ -183,6 +188,7 @@ func TestColumnOfAnEarlierImportMovesNobodyByAccident(t *testing.T) {
 }
 
 func TestKeyAloneDecidesTheOrganization(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `ALTER TABLE users ADD tenant int, ADD company text; UPDATE users SET tenant = id, company = 'Globex'`)
 	a.mapColumns("{organization: tenant, organization_title: company}")
 
@@ -201,7 +207,8 @@ func TestKeyAloneDecidesTheOrganization(t *testing.T) {
 }
 
 func TestTitleMeansTheOneOrganizationThatHasIt(t *testing.T) {
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	t.Parallel()
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText("username,organization,organization_title\nann,acme,Acme Ltd\nb,b,Twin Inc\nc,c,Twin Inc\nd,5,17\ne,17,")
 
 	a.importText("username,organization\nkim,ACME Ltd\nlea,Twin Inc\nmax,Delta")
@@ -222,9 +229,10 @@ func TestTitleMeansTheOneOrganizationThatHasIt(t *testing.T) {
 }
 
 func TestImportMovesNobodyOutOfADisabledOrganization(t *testing.T) {
+	t.Parallel()
 	const header = "username,organization,expires_at\n"
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	setDisabled := func(disabled bool) {
 		_, err := a.node.Operator().PatchOrganization(t.Context(), "acme", api.OrganizationSpec{Disabled: api.To(disabled)})
 		a.check(err)
@@ -244,6 +252,7 @@ func TestImportMovesNobodyOutOfADisabledOrganization(t *testing.T) {
 }
 
 func TestDraftShowsHowTenantsBecomeOrganizations(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `CREATE TABLE tenants (id int PRIMARY KEY, name text); INSERT INTO tenants VALUES (7, 'Globex');
 		ALTER TABLE users ADD tenant_id int REFERENCES tenants; UPDATE users SET tenant_id = 7 WHERE id = 1`)
 
@@ -269,8 +278,9 @@ func TestDraftShowsHowTenantsBecomeOrganizations(t *testing.T) {
 }
 
 func TestOrganizationsSurviveExportAndImport(t *testing.T) {
-	first := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
-	second := &application{T: t, node: testcluster.Start(t, 1).Nodes[0], url: testpostgres.Database(t)}
+	t.Parallel()
+	first := &application{T: t, node: testnode.New(t)}
+	second := &application{T: t, node: testnode.New(t), url: testpostgres.Database(t)}
 	change := func(name string, spec api.OrganizationSpec) {
 		_, err := first.node.Operator().PatchOrganization(t.Context(), name, spec)
 		first.check(err)
@@ -329,7 +339,8 @@ func (a *application) describeOrganizations() (text string) {
 }
 
 func TestTitleOfSeveralOrganizationsIsNoName(t *testing.T) {
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	t.Parallel()
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText("username,organization,organization_title\nann,1,Globex\nbob,2,Globex")
 
 	a.importText("username,organization\nkim,globex")
@@ -342,9 +353,10 @@ func TestTitleOfSeveralOrganizationsIsNoName(t *testing.T) {
 }
 
 func TestImportedMovePutsTheAddressInDoubt(t *testing.T) {
+	t.Parallel()
 	const header = "username,email,is_verified,organization\n"
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText(header + "ann,ann@acme.example,true,acme")
 
 	for range 2 {
@@ -359,9 +371,10 @@ func TestImportedMovePutsTheAddressInDoubt(t *testing.T) {
 }
 
 func TestSourcesThatCountFromOneShareNoOrganization(t *testing.T) {
+	t.Parallel()
 	const header = "username,organization,organization_title\n"
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	a.importTextAs("shop", header+"ann,1,Acme")
 	a.importTextAs("shop", header+"bob,1,Acme Renamed")
 	a.importTextAs("crm", header+"cy,1,Bolt\ndee,1,ACME\neve,crm-1,Bolt")
@@ -377,7 +390,8 @@ func TestSourcesThatCountFromOneShareNoOrganization(t *testing.T) {
 
 // TestRecordSaysWhichAttributesWereImported: an organization can still help people whose former key is a claim.
 func TestRecordSaysWhichAttributesWereImported(t *testing.T) {
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	t.Parallel()
+	a := &application{T: t, node: testnode.New(t)}
 	a.importText("username,organization,attributes.old_id\nann,acme,17")
 
 	a.check(testimport.SnapshotOf(a.node).Store.View(func(r *store.Reader) error {
@@ -391,6 +405,7 @@ func TestRecordSaysWhichAttributesWereImported(t *testing.T) {
 }
 
 func TestDatabaseRowsInDoubtLeaveAPersonInTheirOrganization(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `CREATE TABLE seats (person int, tenant text); INSERT INTO seats VALUES (1, 'acme'), (2, 'aB3x')`)
 
 	var err error

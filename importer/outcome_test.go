@@ -13,12 +13,13 @@ import (
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/importer/mapping"
 	"github.com/keystone-auth/keystone/importer/verify"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
 func TestDryRunImportAndVerifyAgreeOnTheOutcome(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, `ALTER TABLE users ADD shoe_size int, ADD two_factor_enabled bool;
 		UPDATE users SET status = 'banned' WHERE id = 3;
@@ -75,6 +76,7 @@ func TestDryRunImportAndVerifyAgreeOnTheOutcome(t *testing.T) {
 }
 
 func TestOutcomeSaysWhenUsernamesStayBehind(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, `ALTER TABLE users RENAME username TO call_sign;
 		ALTER TABLE users ADD email text; UPDATE users SET email = call_sign || '@example.org'`)
@@ -103,7 +105,8 @@ const shopSchema = `
 	CREATE TABLE orders (id int, account_id int REFERENCES accounts ON UPDATE CASCADE, total int); INSERT INTO orders VALUES (1, 1, 5)`
 
 func TestVerifyNoticesEachCellOrListsIt(t *testing.T) {
-	database, n := testpostgres.Database(t), testcluster.Start(t, 1).Nodes[0]
+	t.Parallel()
+	database, n := testpostgres.Database(t), testnode.New(t)
 	testimport.Execute(t, database, strings.Replace(shopSchema, "HASH", testimport.QuotedHash(t), 1))
 	source, err := importer.Open(t.Context(), database, mapping.Mapping{Tables: map[string]mapping.Table{"users": {
 		Table:   new("accounts"),
@@ -172,7 +175,8 @@ func TestVerifyNoticesEachCellOrListsIt(t *testing.T) {
 }
 
 func TestRecognizeName(t *testing.T) {
-	n := testcluster.Start(t, 1).Nodes[0]
+	t.Parallel()
+	n := testnode.New(t)
 	first, second := testpostgres.Database(t), testpostgres.Database(t)
 	fill := func(database, key, name string, rows int) {
 		testimport.Execute(t, database, fmt.Sprintf(`DROP TABLE IF EXISTS users;

@@ -14,19 +14,20 @@ import (
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/importer/fill"
 	"github.com/keystone-auth/keystone/importer/verify"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
 // TestRoundTrip: what is imported is the same as at the source, an export of it is the same as the cluster, and a
 // cluster that is made of the export is the same again, down to the secrets that the first one made.
 func TestRoundTrip(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	if _, err := fill.Into(t.Context(), database, fill.Options{Users: 1000, Roles: 50, Clients: 50, Messy: true, Seed: 1}); err != nil {
 		t.Fatal(err)
 	}
-	first := testcluster.Start(t, 1).Nodes[0]
+	first := testnode.New(t)
 	source := fromKeycloak(t, database)
 	report, err := source.Import(t.Context(), testimport.Options(t, first))
 	if err != nil {
@@ -88,7 +89,7 @@ func TestRoundTrip(t *testing.T) {
 		t.Errorf("the export: %+v", v)
 	}
 
-	second := testcluster.Start(t, 1).Nodes[0]
+	second := testnode.New(t)
 	if report, err = testimport.Open(t, exported).Import(t.Context(), testimport.Options(t, second)); err != nil || report.Sum().Refused > 0 {
 		t.Fatalf("%v: %+v", err, report)
 	}

@@ -15,15 +15,15 @@ import (
 	"github.com/keystone-auth/keystone/importer/draft"
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/importer/mapping"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
 // copied is a cluster, and another one that follows it through an export and a sync.
 type copied struct {
 	*testing.T
-	from, to *testcluster.Node
+	from, to *testnode.Node
 	database string
 }
 
@@ -69,7 +69,7 @@ func (c copied) signedOut(session *client.Client) {
 func TestChangesHaveTheSameEffectsInACopy(t *testing.T) {
 	t.Parallel()
 	const first, local, second = "First-kestrel-71", "Local-heron-72", "Second-plover-73"
-	c := copied{t, testcluster.Start(t, 1).Nodes[0], testcluster.Start(t, 1).Nodes[0], testpostgres.Database(t)}
+	c := copied{t, testnode.New(t), testnode.New(t), testpostgres.Database(t)}
 	ctx, source, enable := t.Context(), c.from.Operator(), api.UpdateUserRequest{IsActive: new(true)}
 	c.carry(source.CreateUser(ctx, api.CreateUserRequest{Username: "ada", Email: "ada@example.org", Password: first}))
 
@@ -96,8 +96,9 @@ func TestChangesHaveTheSameEffectsInACopy(t *testing.T) {
 }
 
 func TestAFactorThatIsLeftBehindStillProtects(t *testing.T) {
+	t.Parallel()
 	const password = "First-kestrel-71"
-	c := copied{t, testcluster.Start(t, 1).Nodes[0], testcluster.Start(t, 1).Nodes[0], testpostgres.Database(t)}
+	c := copied{t, testnode.New(t), testnode.New(t), testpostgres.Database(t)}
 	ctx, source := t.Context(), c.from.Operator()
 	c.carry(source.CreateUser(ctx, api.CreateUserRequest{Username: "ada", Email: "ada@example.org", Password: password}))
 	session := c.signIn(password, true)
@@ -141,8 +142,9 @@ func TestAFactorThatIsLeftBehindStillProtects(t *testing.T) {
 }
 
 func TestSignInWithAnASPNETAuthenticatorKey(t *testing.T) {
+	t.Parallel()
 	const key = "JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP"
-	c, ctx := copied{T: t, to: testcluster.Start(t, 1).Nodes[0], database: testpostgres.Database(t)}, t.Context()
+	c, ctx := copied{T: t, to: testnode.New(t), database: testpostgres.Database(t)}, t.Context()
 	testimport.Execute(t, c.database, `CREATE TABLE "AspNetUsers" ("Id" text PRIMARY KEY, "UserName" text, "PasswordHash" text, "TwoFactorEnabled" bool NOT NULL);
 		CREATE TABLE "AspNetUserTokens" ("UserId" text, "LoginProvider" text, "Name" text, "Value" text);
 		INSERT INTO "AspNetUsers" VALUES ('a', 'ada', `+testimport.QuotedHash(t)+`, true);

@@ -8,8 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/verify"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 )
 
 // expectStatus compares whether a user is enabled, or else until when they are disabled.
@@ -34,6 +34,7 @@ func (a *application) update(name string, change api.UpdateUserRequest) {
 }
 
 func TestFilesStoreTheEndOfABan(t *testing.T) {
+	t.Parallel()
 	const (
 		banned   = "username,banned_until\nNAME,2096-06-01"
 		longer   = "username,banned_until\nNAME,2097-06-01"
@@ -41,7 +42,7 @@ func TestFilesStoreTheEndOfABan(t *testing.T) {
 		noStatus = "username,first_name\nNAME,Ada"
 	)
 
-	a := &application{T: t, node: testcluster.Start(t, 1).Nodes[0]}
+	a := &application{T: t, node: testnode.New(t)}
 	for name, c := range map[string]struct {
 		steps []string
 		want  string
@@ -88,6 +89,7 @@ func TestFilesStoreTheEndOfABan(t *testing.T) {
 }
 
 func TestDatabasesStoreTheirTimes(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `ALTER TABLE users ADD banned_until timestamptz, ADD expires_at timestamptz;
 		INSERT INTO users VALUES (3, 'cid');
 		UPDATE users SET banned_until = '2096-06-01' WHERE id = 1; UPDATE users SET expires_at = '2020-06-01' WHERE id = 2`)
@@ -121,6 +123,7 @@ func TestDatabasesStoreTheirTimes(t *testing.T) {
 }
 
 func TestExpiredUserWhomAnImportHasDisabledStaysSoUntilExtended(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `ALTER TABLE users ADD is_active bool DEFAULT true, ADD expires_at timestamptz;
 		UPDATE users SET is_active = false, expires_at = '2020-06-01' WHERE id = 1`)
 
@@ -135,6 +138,7 @@ func TestExpiredUserWhomAnImportHasDisabledStaysSoUntilExtended(t *testing.T) {
 }
 
 func TestVerifyNamesThePerson(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, "")
 	_, err := a.node.Operator().CreateUser(t.Context(), api.CreateUserRequest{Username: "ann", WithoutPassword: true})
 	a.check(err)

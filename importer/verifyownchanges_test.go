@@ -14,6 +14,7 @@ import (
 )
 
 func TestFileCreatesNothingForRefusedRows(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, "")
 	a.importAll()
 	operator := a.node.Operator()
@@ -35,6 +36,7 @@ func TestFileCreatesNothingForRefusedRows(t *testing.T) {
 }
 
 func TestJSONListFindsPeopleWithTheIDsOfAuth0(t *testing.T) {
+	t.Parallel()
 	const uuid = "03020100-0504-0706-0809-0a0b0c0d0e0f"
 
 	a := newApplication(t, "")
@@ -70,7 +72,7 @@ func (a *application) patchAsDirectory(username, operation string) (answer []byt
 	a.check(err)
 
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operation + `]}`
-	url := "http://" + a.node.Config().HTTP + "/scim/v2/Users/" + a.user(username).ID
+	url := a.node.URL() + "/scim/v2/Users/" + a.user(username).ID
 	request, err := http.NewRequestWithContext(a.Context(), http.MethodPatch, url, strings.NewReader(patch))
 	a.check(err)
 
@@ -86,6 +88,7 @@ func (a *application) patchAsDirectory(username, operation string) (answer []byt
 }
 
 func TestVerifyNamesUsersWithMoreAccess(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `ALTER TABLE users ADD is_active bool DEFAULT false`)
 	a.mapping, _ = readMapping(t, "{version: 2, profile: {confirmed: true}}")
 	a.importAll()
@@ -102,6 +105,7 @@ func TestVerifyNamesUsersWithMoreAccess(t *testing.T) {
 }
 
 func TestVerifyAcceptsChangesInKeystone(t *testing.T) {
+	t.Parallel()
 	a := newApplication(t, `ALTER TABLE users ADD first_name text, ADD is_active bool DEFAULT true;
 		ALTER TABLE users ADD email text, ADD is_verified bool DEFAULT true;
 		UPDATE users SET email = username || '@example.org';

@@ -18,6 +18,7 @@ import (
 )
 
 func TestSenderGivesUpOnlyIfAllNodesAreWrong(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "{}")
 	}))
@@ -53,6 +54,7 @@ func TestSenderGivesUpOnlyIfAllNodesAreWrong(t *testing.T) {
 }
 
 func TestSenderExplainsAnOlderNode(t *testing.T) {
+	t.Parallel()
 	refused := &client.Error{Details: []api.FieldProblem{{Field: "paused", Message: "is not a field of this request"}}}
 	if err := new(importer.Sender).Refusal(refused); !strings.Contains(err.Error(), "upgrade them first") {
 		t.Error(err)

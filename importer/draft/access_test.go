@@ -83,6 +83,7 @@ func people(t *testing.T, url string, m mapping.Mapping) (all []string, deleted 
 // TestWhoIsOut: whoever cannot log in at the source cannot do so here, and whoever can has his name, also where it was somebody
 // else's who is gone.
 func TestWhoIsOut(t *testing.T) {
+	t.Parallel()
 	const columns = "id serial PRIMARY KEY, username text, email text, password_hash text"
 	row := func(name, column, value string) string {
 		return "INSERT INTO users (username, email, password_hash, " + column + ") VALUES ('" + name + "', '" + name + "@example.org', 'h', " + value + ");"
@@ -123,6 +124,7 @@ func TestWhoIsOut(t *testing.T) {
 
 // TestDoubt: an import does not begin while it is not clear whom a column keeps out, and does once a mapping says so.
 func TestDoubt(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE users (id int PRIMARY KEY, username text, email text, password_hash text, shadow_banned bool, status text);
 		INSERT INTO users VALUES (1, 'ann', 'ann@example.org', 'h', false, 'gold'), (2, 'bob', 'bob@example.org', 'h', true, 'gold'), (3, 'cid', 'cid@example.org', 'h', false, 'left')`)
 

@@ -413,6 +413,7 @@ func openQuestions(t *testing.T, url string, m mapping.Mapping) (keys []string) 
 const emptyDatabase = "DROP SCHEMA IF EXISTS public, hr CASCADE; CREATE SCHEMA public;"
 
 func TestEverythingAboutAPersonIsAccountedFor(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t)
 	for _, c := range slices.Concat(restrictingLayouts, grantingLayouts, owningLayouts) {
 		t.Run(c.name, func(t *testing.T) {
@@ -442,6 +443,7 @@ func TestEverythingAboutAPersonIsAccountedFor(t *testing.T) {
 }
 
 func TestMappingsThatWouldGiveAccessStop(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+twoRoles+`CREATE TABLE access_rules (create_uid int REFERENCES users, group_id int REFERENCES roles);
 		INSERT INTO access_rules VALUES (1, 1); INSERT INTO roles VALUES (3, 'admin'); CREATE TABLE role_permissions (role_id int, scope_id int)`)
 	for text, want := range map[string]string{
@@ -466,6 +468,7 @@ func TestMappingsThatWouldGiveAccessStop(t *testing.T) {
 }
 
 func TestUnconfirmedAddressesAreNamed(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+`CREATE TABLE emails AS SELECT id AS user_id, username || '@example.org' AS email, id < 3 AS verified, true AS primary FROM users`)
 
 	s, err := importer.Open(t.Context(), url, olderMapping(t, url))
@@ -480,6 +483,7 @@ func TestUnconfirmedAddressesAreNamed(t *testing.T) {
 }
 
 func TestUsersInAnotherSchemaAreNamed(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, "CREATE SCHEMA shop; CREATE TABLE shop.members (login text, password text)")
 	if _, err := importer.Open(t.Context(), url, mapping.Mapping{}); err == nil || !strings.Contains(err.Error(), "shop.members") {
 		t.Errorf("without a mapping: %v", err)
@@ -495,6 +499,7 @@ func TestUsersInAnotherSchemaAreNamed(t *testing.T) {
 }
 
 func TestStrayBytesAndHugeTexts(t *testing.T) {
+	t.Parallel()
 	first := testsource.Database(t)
 	name, _, _ := strings.Cut(first[strings.Index(first, "/test_")+1:], "?")
 	testsource.Execute(t, first, "CREATE DATABASE "+name+"_bytes ENCODING 'SQL_ASCII' LOCALE 'C' TEMPLATE template0")
@@ -522,6 +527,7 @@ func TestStrayBytesAndHugeTexts(t *testing.T) {
 }
 
 func TestUsersWithoutPasswordsAreShownTheWay(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+"ALTER TABLE users DROP password_hash")
 	const line = `password_hash: ""`
 	if _, err := importer.Open(t.Context(), url, mapping.Mapping{}); err == nil || !strings.Contains(err.Error(), line) {
@@ -533,6 +539,7 @@ func TestUsersWithoutPasswordsAreShownTheWay(t *testing.T) {
 }
 
 func TestRolesOfGroupsInASharedTableAreNamed(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+twoRoles+`CREATE TABLE model_has_roles (role_id int, model_type text, model_id int);
 		INSERT INTO model_has_roles VALUES (1, 'User', 1), (2, 'Team', 1)`)
 
@@ -546,6 +553,7 @@ func TestRolesOfGroupsInASharedTableAreNamed(t *testing.T) {
 }
 
 func TestPasswordAmongOtherCredentials(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE users (id int PRIMARY KEY, username text UNIQUE); INSERT INTO users VALUES (1, 'ann'), (2, 'bob');
 		CREATE TABLE user_credentials (user_id int REFERENCES users, realm text, cred text, cred_value text);
 		INSERT INTO user_credentials VALUES (1, 'local', 'password', '$2b$10$' || repeat('a', 53)), (2, 'local', 'pin', '$2b$10$' || repeat('b', 53))`)
@@ -554,6 +562,7 @@ func TestPasswordAmongOtherCredentials(t *testing.T) {
 }
 
 func TestUnknownColumnWithRolesAndABlock(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+`ALTER TABLE users ADD desk text DEFAULT 'teacher'; UPDATE users SET desk = 'nowhere' WHERE id = 2`)
 	all, _ := people(t, url, parsed(t, `decisions: {users.desk: roles, "users.desk[nowhere]": blocked}`))
 	if got, want := strings.Join(all, " "), "ann(teacher) -bob(nowhere) cid(teacher)"; got != want {

@@ -16,6 +16,7 @@ import (
 
 // Each of these would give more access if a run used the readable SQL of a mapping file.
 func TestDraftInMemoryKeepsTheMeaningOfADecision(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t)
 	for _, c := range []struct{ name, tables, mapping, want string }{
 		{
@@ -46,6 +47,7 @@ func TestDraftInMemoryKeepsTheMeaningOfADecision(t *testing.T) {
 }
 
 func TestDraftInMemoryKeepsTheIDsOfRoles(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+twoRoles+"ALTER TABLE users ADD role text DEFAULT 'porter'")
 	s, err := importer.Open(t.Context(), url, parsed(t, "decisions: {users.role: roles}"))
 	if err != nil {
@@ -66,6 +68,7 @@ func TestDraftInMemoryKeepsTheIDsOfRoles(t *testing.T) {
 
 // The draft's SQL for a status calls translate, which extensions such as citext define too.
 func TestDraftInMemoryPollsOnlyIfItMust(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+`ALTER TABLE users ADD status text DEFAULT 'active';
 		CREATE FUNCTION translate(int) RETURNS int LANGUAGE sql AS 'SELECT 1'`)
 
@@ -86,6 +89,7 @@ func TestDraftInMemoryPollsOnlyIfItMust(t *testing.T) {
 }
 
 func TestDatabaseWithoutPasswordsGetsACompleteDraft(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t)
 	for name, tables := range map[string]string{
 		"Auth.js with Prisma": `CREATE TYPE "Role" AS ENUM ('editor', 'viewer');
@@ -123,6 +127,7 @@ func TestDatabaseWithoutPasswordsGetsACompleteDraft(t *testing.T) {
 }
 
 func TestFailedDraftRunsOnlyOnceItIsCompleted(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE users (id int PRIMARY KEY, kennung text, role text);
 		INSERT INTO users VALUES (1, 'ann', 'editor')`)
 
@@ -150,6 +155,7 @@ func TestFailedDraftRunsOnlyOnceItIsCompleted(t *testing.T) {
 
 // Clusters store this digest, by which a sync recognizes that its mapping has worked before.
 func TestInvocationIsStable(t *testing.T) {
+	t.Parallel()
 	m := parsed(t, `{tables: {users: {table: a, access: {b: blocked}, columns: {email: c}}}, decisions: {d: [e]}}`)
 	if got, err := draft.InvocationOf("postgres://u@db:5432/app", m); got != "run 5cb99c7c" {
 		t.Errorf("got %s: %v", got, err)

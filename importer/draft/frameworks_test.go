@@ -40,6 +40,7 @@ const superTokens = `CREATE TABLE dashboard_users (user_id char(36) PRIMARY KEY,
 
 // TestFrameworks: the tables of usual frameworks come in with the mapping that keystone import mapping writes, as it is.
 func TestFrameworks(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, tables, want string
 		mapping            string // "" = the one that is written
@@ -344,6 +345,7 @@ func TestFrameworks(t *testing.T) {
 
 // TestPasswordsElsewhere: people do not come without their passwords unnoticed, and are the same ones by a query as by the table.
 func TestPasswordsElsewhere(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE "user" (id text PRIMARY KEY, email text); CREATE TABLE account (user_id text, password text);
 		INSERT INTO "user" VALUES ('k3Jd', 'ann@example.org'); INSERT INTO account VALUES ('k3Jd', 'h')`)
 

@@ -65,6 +65,7 @@ var owningLayouts = []layout{
 }
 
 func TestEndedMembershipsAreNamedWithAWayOut(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+twoTeams+deletedTeam)
 	m := olderMapping(t, url)
 	testsource.Execute(t, url, "ALTER TABLE teams ADD baja bool; UPDATE teams SET baja = id = 1")

@@ -51,6 +51,7 @@ var waysToRestrict = []struct{ shownAs, sql string }{
 
 // The names are noise, or words that make the guesses look away.
 func TestRestrictionUnderAnyNameIsUsedOrShown(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t)
 	words := slices.Concat(draft.Unrelated, draft.Neutral, []string{"orders", "logs", "created", "show", "name", "author", "version"})
 	for seed := range uint64(8) {
@@ -91,6 +92,7 @@ func TestRestrictionUnderAnyNameIsUsedOrShown(t *testing.T) {
 }
 
 func TestProfileReachesTablesWithoutALink(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+`ALTER TABLE users ADD email text, ADD phase int; UPDATE users SET email = username || '@example.org', phase = id;
 		CREATE TABLE holds (who int REFERENCES users, what text); INSERT INTO holds VALUES (1, ''), (NULL, 'Bob@example.org');
 		CREATE VIEW logins AS SELECT id, username, email, password_hash FROM users;
@@ -121,6 +123,7 @@ func TestProfileReachesTablesWithoutALink(t *testing.T) {
 }
 
 func TestExplicitMappingOnlyNamesWhatIsNew(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+"ALTER TABLE users ADD baja bool DEFAULT false, ADD phase int, ADD desk int; UPDATE users SET phase = id, desk = id")
 	text := draftText(t, url)
 	testsource.Execute(t, url, `ALTER TABLE users ADD banned bool; UPDATE users SET baja = true, banned = true, phase = 4 WHERE id = 2;
@@ -150,6 +153,7 @@ func TestExplicitMappingOnlyNamesWhatIsNew(t *testing.T) {
 }
 
 func TestUnconfirmedProfileIsADoubt(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+"CREATE TABLE bans (user_id int)")
 	m := parsed(t, draftText(t, url))
 	m.Profile.Confirmed = false
@@ -178,6 +182,7 @@ func TestUnconfirmedProfileIsADoubt(t *testing.T) {
 }
 
 func TestExplicitMappingNeedsWhatItLists(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t)
 	for name, change := range map[string]string{"is_active": "ALTER TABLE users RENAME is_active TO enabled", "roles": "DROP TABLE roles"} {
 		testsource.Execute(t, url, emptyDatabase+threeUsers+twoRoles+"ALTER TABLE users ADD is_active bool DEFAULT true")
@@ -190,6 +195,7 @@ func TestExplicitMappingNeedsWhatItLists(t *testing.T) {
 }
 
 func TestAnswerMustExplainAStatus(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+"ALTER TABLE users ADD is_restricted bool; UPDATE users SET is_restricted = true WHERE id = 2")
 	text := draftText(t, url)
 	_, err := draft.WithAnswers(t.Context(), url, parsed(t, text), []byte(text), map[string]mapping.Decision{"users.is_restricted": {Rule: mapping.AnswerRoles}})
@@ -199,6 +205,7 @@ func TestAnswerMustExplainAStatus(t *testing.T) {
 }
 
 func TestEditsOutlastAnAnswer(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+twoRoles+`ALTER TABLE roles ADD is_locked bool DEFAULT true; CREATE TABLE bans AS SELECT 2 AS user_id;
 		CREATE TABLE user_roles AS SELECT 1 AS user_id, 1 AS role_id`)
 
@@ -221,6 +228,7 @@ func TestEditsOutlastAnAnswer(t *testing.T) {
 }
 
 func TestSQLOfAMapping(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+"CREATE FUNCTION is_out(int) RETURNS bool LANGUAGE sql AS 'SELECT true'")
 	for sql, want := range map[string]string{
 		"blocked: lower(username) = 'bob'": "replicates",
@@ -246,6 +254,7 @@ func TestSQLOfAMapping(t *testing.T) {
 }
 
 func TestTimesAndPaddedHashes(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, threeUsers+`ALTER TABLE users ALTER password_hash TYPE char(128), ADD expires_at date DEFAULT '2990-01-01',
 		ADD locked_until timestamp DEFAULT '2990-01-01 12:00';
 		DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET timezone = %L', current_database(), 'Asia/Tokyo'); END $$`)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestMappingsOfEarlierReleasesKeepTheirMeaning(t *testing.T) {
+	t.Parallel()
 	schema, err := os.ReadFile("testdata/mappings/schema.sql")
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestIgnoredRestrictionsNeedADecision(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text); INSERT INTO users VALUES (1, 'ann', 'h'), (2, 'bob', 'h')`)
 	for _, c := range []struct {
 		column, kind, value string
@@ -50,6 +51,7 @@ func TestIgnoredRestrictionsNeedADecision(t *testing.T) {
 }
 
 func TestHarmlessColumnsNeedNoDecision(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE users AS SELECT 1 AS id, 'ann' AS username, 'h' AS password_hash, 'trialing' AS subscription_status,
 		now() AS reset_expires, 3 AS active_team_id, false AS is_restricted, false AS two_factor_enabled, 'email' AS two_factor_method,
 		true AS mfa_reminder_dismissed, '{"darkModeEnabled": true}'::jsonb AS settings; ALTER TABLE users ADD PRIMARY KEY (id)`)
@@ -59,6 +61,7 @@ func TestHarmlessColumnsNeedNoDecision(t *testing.T) {
 }
 
 func TestTablesOfSecondFactors(t *testing.T) {
+	t.Parallel()
 	for name, want := range map[string]bool{"user_two_factor": true, "user_second_factors": true, "passkeys": true, "risk_factors": false} {
 		if draft.IsFactorTable(name) != want {
 			t.Errorf("%s: want %v", name, want)
@@ -67,6 +70,7 @@ func TestTablesOfSecondFactors(t *testing.T) {
 }
 
 func TestEmptyUsersTableIsQuestioned(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text);
 		CREATE TABLE logins (LIKE users INCLUDING ALL); INSERT INTO logins VALUES (1, 'ann', 'h')`)
 	if _, err := importer.Open(t.Context(), url, mapping.Mapping{}); err == nil || !strings.Contains(err.Error(), "logins") {
@@ -78,6 +82,7 @@ func TestEmptyUsersTableIsQuestioned(t *testing.T) {
 }
 
 func TestUnreadFactorTablesNeedADecision(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text);
 		INSERT INTO users VALUES (1, 'ann', 'h'), (2, 'bob', 'h'), (3, 'cid', 'h'); CREATE TABLE passkeys (user_id int);
 		CREATE TABLE user_two_factor (owner bigint REFERENCES users, confirmed bool); INSERT INTO user_two_factor VALUES (2, true), (3, false)`)
@@ -113,6 +118,7 @@ func TestUnreadFactorTablesNeedADecision(t *testing.T) {
 }
 
 func TestOtherFactorsBesideAuthenticatorApps(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text); INSERT INTO users VALUES (1, 'ann', 'h'), (2, 'bob', 'h');
 		CREATE TABLE mfa_factors (user_id int, secret text, factor_type text, status text);
 		INSERT INTO mfa_factors VALUES (1, NULL, 'phone', 'unverified'), (2, NULL, 'phone', 'verified')`)
@@ -129,6 +135,7 @@ const oldExport = `CREATE TABLE users (id int PRIMARY KEY, username text, passwo
 	INSERT INTO keystone_audit VALUES (NULL, 'cluster.initialized'), ('1', 'user.created');`
 
 func TestUsersThatAnOldExportCannotVouchFor(t *testing.T) {
+	t.Parallel()
 	const (
 		nobody, allButAnn = "ann bob cid dan", "ann bob{factor} cid{factor} dan{factor}"
 
@@ -163,6 +170,7 @@ func TestUsersThatAnOldExportCannotVouchFor(t *testing.T) {
 }
 
 func TestFactorOwnersOfAnOldExport(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, oldExport)
 	planned, err := importer.Open(t.Context(), url, mapping.Mapping{})
 	if err != nil {

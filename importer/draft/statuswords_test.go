@@ -94,6 +94,7 @@ func statusInDatabase(t *testing.T, url, word string) string {
 }
 
 func TestEveryStatusWordInBothImporters(t *testing.T) {
+	t.Parallel()
 	url := testsource.Database(t, "CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, status text); INSERT INTO users VALUES (1, 'ann', 'h')")
 	tried := map[string]bool{}
 	for want, list := range statusResults {

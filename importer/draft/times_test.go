@@ -41,6 +41,7 @@ func timesOfUsers(t *testing.T, url string, m mapping.Mapping) string {
 }
 
 func TestTimesAreSentWhereverTheyStand(t *testing.T) {
+	t.Parallel()
 	const (
 		future = "'2990-06-01'"
 		later  = "'2995-06-01'"

@@ -10,6 +10,7 @@ import (
 
 // TestGuessAccess: what the names of columns say of who may come in.
 func TestGuessAccess(t *testing.T) {
+	t.Parallel()
 	const doubtful = "?"
 	for column, want := range map[string]string{
 		"deleted_at D": mapping.Deleted, "deletedAt D": mapping.Deleted, "is_deleted B": mapping.Deleted, "DeletedOn D": mapping.Deleted, "isdeleted N": mapping.Deleted,

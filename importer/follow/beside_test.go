@@ -12,6 +12,7 @@ import (
 )
 
 func TestSingleRunDoesNotReportAContinuousSyncAsStopped(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling

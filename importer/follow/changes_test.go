@@ -14,6 +14,7 @@ import (
 // TestChangesBySnapshot: a transaction is taken when the snapshot shows it, whatever its place in the log, and the place to
 // go on from is never behind one that is not.
 func TestChangesBySnapshot(t *testing.T) {
+	t.Parallel()
 	row := func(id string) []source.RowKey { return []source.RowKey{{Spec: schema.Users, ID: id}} }
 	c := newChanges(100)
 	c.add(transaction{xid: 10, commit: 200, end: 210}, row("a"))
@@ -42,6 +43,7 @@ func TestChangesBySnapshot(t *testing.T) {
 
 // TestSnapshotsWrap: ids of transactions go in a circle of 2^32, and those of snapshots do not.
 func TestSnapshotsWrap(t *testing.T) {
+	t.Parallel()
 	s, ok := parseSnapshot("4294967290:4294967300:4294967297", 1000)
 	if !ok {
 		t.Fatal("the snapshot cannot be read")
@@ -66,6 +68,7 @@ func TestSnapshotsWrap(t *testing.T) {
 
 // TestTooManyChanges: beyond a number of rows it is only known that there are too many.
 func TestTooManyChanges(t *testing.T) {
+	t.Parallel()
 	c := newChanges(0)
 	for n := range 3 {
 		rows := make([]source.RowKey, maxChanged/2)
@@ -91,6 +94,7 @@ func TestTooManyChanges(t *testing.T) {
 
 // TestPlaces: what the cluster keeps of a sync is read as it was written, and an import knows it for none of its own.
 func TestPlaces(t *testing.T) {
+	t.Parallel()
 	for _, p := range []syncPlace{
 		{phase: following, lsn: 0x1_6B37_4200, slot: "keystone_app", system: "7301"},
 		{phase: copying, lsn: 1, slot: "s", system: "1", copied: source.Position{Table: "users", ID: "00000000-0000-4000-8000-000000000001"}},
@@ -121,6 +125,7 @@ func TestPlaces(t *testing.T) {
 
 // TestEndangered: each reason to drop a slot, and none where there is none.
 func TestEndangered(t *testing.T) {
+	t.Parallel()
 	little, much := int64(1<<20), int64(1<<40)
 	for _, c := range []struct {
 		s    slotState

@@ -11,20 +11,20 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/importfile"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/store"
 )
 
 // wantShutOut checks who is disabled, suspended or without a password.
-func wantShutOut(t *testing.T, n *testcluster.Node, want string) {
+func wantShutOut(t *testing.T, n *testnode.Node, want string) {
 	t.Helper()
 	if got := shutOut(t, n); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func shutOut(t *testing.T, n *testcluster.Node) string {
+func shutOut(t *testing.T, n *testnode.Node) string {
 	t.Helper()
 	var all []string
 	for u := range testimport.UsersOf(t, n) {
@@ -45,6 +45,7 @@ func shutOut(t *testing.T, n *testcluster.Node) string {
 }
 
 func TestUnsupportedHashEndsTheOldPassword(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, `CREATE TABLE service_clients (id int PRIMARY KEY, client_id text, client_secret_hash text);
 		INSERT INTO service_clients VALUES (1, 'shop', `+testimport.QuotedHash(t)+`)`)
@@ -60,7 +61,7 @@ func TestUnsupportedHashEndsTheOldPassword(t *testing.T) {
 		testimport.ImportFrom(t, database, testimport.Options(t, n))
 		wantShutOut(t, n, "user1 without password")
 
-		if err := n.Running().Store().View(func(r *store.Reader) error {
+		if err := n.Store().View(func(r *store.Reader) error {
 			if c, _ := r.ClientByClientID("shop"); !iam.Unusable(c.SecretHash) {
 				t.Errorf("the old secret outlasts %s", hash)
 			}
@@ -75,6 +76,7 @@ func TestUnsupportedHashEndsTheOldPassword(t *testing.T) {
 }
 
 func TestNewStatusWordSuspends(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	running := testimport.Open(t, database) // it has seen only the word "active"
@@ -92,6 +94,7 @@ func TestNewStatusWordSuspends(t *testing.T) {
 }
 
 func TestBrakeJudgesTheWholeRun(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Batch = 2
@@ -134,6 +137,7 @@ func TestBrakeJudgesTheWholeRun(t *testing.T) {
 }
 
 func TestLeavingAViewSuspends(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "CREATE SCHEMA behind; ALTER TABLE users SET SCHEMA behind; CREATE VIEW users AS TABLE behind.users")
 	o := testimport.Syncing(t, n)

@@ -57,6 +57,7 @@ func wantDoubtWithoutMapping(t *testing.T, database string, o follow.Options, wa
 }
 
 func TestForgottenMappingLosesNothing(t *testing.T) {
+	t.Parallel()
 	const deleted = "ALTER TABLE users ADD deleted_at date; UPDATE users SET deleted_at = now() WHERE id = 1"
 	for _, c := range []struct{ schema, mapping string }{
 		{withMail, versioned + "tables: {users: {access: {status: [active]}, columns: {email: mail}}}"},
@@ -118,6 +119,7 @@ func TestForgottenMappingLosesNothing(t *testing.T) {
 }
 
 func TestMappingMayEndWithItsColumns(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD tier int DEFAULT 1, ADD given text; UPDATE users SET tier = 2 WHERE id = 2")
 	o := testimport.Syncing(t, n)
@@ -137,6 +139,7 @@ func TestMappingMayEndWithItsColumns(t *testing.T) {
 }
 
 func TestOlderMappingMayBeDropped(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ schema, mapping, shutOut string }{
 		{withMail, "tables: {users: {columns: {email: mail}}}", ""},
 		{"ALTER TABLE users ADD job text DEFAULT 'editor'", "decisions: {users.job: roles}", ""},
@@ -176,6 +179,7 @@ func TestOlderMappingMayBeDropped(t *testing.T) {
 }
 
 func TestMappingMayLoseItsLastRule(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD tier int DEFAULT 2")
 	o := testimport.Syncing(t, n)
@@ -190,6 +194,7 @@ func TestMappingMayLoseItsLastRule(t *testing.T) {
 }
 
 func TestOrdinaryGainsDoNotKeepAMapping(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ before, mapping, after string }{
 		{"SELECT", "query: 'SELECT * FROM users WHERE id < 4'", "SELECT"},
 		{"ALTER TABLE users RENAME TO staff", "table: staff", "ALTER TABLE staff RENAME TO users"},
@@ -211,6 +216,7 @@ func TestOrdinaryGainsDoNotKeepAMapping(t *testing.T) {
 }
 
 func TestForgottenQueryLetsNoLeaverIn(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling

@@ -12,6 +12,7 @@ import (
 )
 
 func TestIncompleteRowsStillChangePasswords(t *testing.T) {
+	t.Parallel()
 	const (
 		rules       = "access: {status: [active]}, columns: {email: mail, password_changed_at: stamp}"
 		plain       = versioned + "tables: {users: {" + rules + "}}"
@@ -83,6 +84,7 @@ func TestIncompleteRowsStillChangePasswords(t *testing.T) {
 }
 
 func TestTruncatedSmallTableDeletesNothing(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "CREATE TABLE roles (id int PRIMARY KEY, name text); INSERT INTO roles VALUES (1, 'editor')")
 	o := testimport.Syncing(t, n)
@@ -99,6 +101,7 @@ func TestTruncatedSmallTableDeletesNothing(t *testing.T) {
 }
 
 func TestEmptyPasswordDateIsNoMissingColumn(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD password_changed_at timestamptz DEFAULT '2020-01-01'")
 	testimport.ImportFrom(t, database, testimport.Options(t, n))

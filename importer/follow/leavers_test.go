@@ -11,8 +11,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/verify"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
@@ -31,6 +31,7 @@ func checked[T any](value T, err error) func(*testing.T) T {
 }
 
 func TestSyncSuspendsLeaversBeforeItDeletesThem(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		t.Run(method, func(t *testing.T) {
 			database, n := testimport.TenUsers(t)
@@ -88,6 +89,7 @@ func TestSyncSuspendsLeaversBeforeItDeletesThem(t *testing.T) {
 }
 
 func TestOnlyLeaversOfAPlainTableAreEverDeleted(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling
@@ -105,6 +107,7 @@ func TestOnlyLeaversOfAPlainTableAreEverDeleted(t *testing.T) {
 }
 
 func TestAllowedMassDeletionWaitsToo(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.DeleteAfter = iam.SuspensionTime
@@ -124,6 +127,7 @@ func TestAllowedMassDeletionWaitsToo(t *testing.T) {
 }
 
 func TestImportSuspendsMissingAccountsWithinTheBrake(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, saveUsers, `CREATE TABLE service_clients (id int PRIMARY KEY, client_id text, client_secret_hash text);
 		INSERT INTO service_clients SELECT n, 'job' || n, 'h' FROM generate_series(1, 6) n;
@@ -158,6 +162,7 @@ func TestImportSuspendsMissingAccountsWithinTheBrake(t *testing.T) {
 }
 
 func TestMissingLastAdministratorFailsTheRun(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.DeleteAfter = iam.SuspensionTime
@@ -174,6 +179,7 @@ func TestMissingLastAdministratorFailsTheRun(t *testing.T) {
 }
 
 func TestRefusedRowFailsEachSyncUntilItIsCorrected(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		t.Run(method, func(t *testing.T) {
 			database, n := testimport.TenUsers(t)
@@ -199,6 +205,7 @@ func TestRefusedRowFailsEachSyncUntilItIsCorrected(t *testing.T) {
 }
 
 func TestRefusedSessionDoesNotFailAnImport(t *testing.T) {
+	t.Parallel()
 	report := importer.Report{Tables: []importer.Counts{{Kind: "session", Refused: 2}}}
 	if n := report.FailedRows(); n != 0 {
 		t.Errorf("%d rows have failed", n)
@@ -211,6 +218,7 @@ func TestRefusedSessionDoesNotFailAnImport(t *testing.T) {
 }
 
 func TestExportGivesNoAccessThatKeystoneDoesNot(t *testing.T) {
+	t.Parallel()
 	source, first := testimport.TenUsers(t)
 	testimport.ImportFrom(t, source, testimport.Options(t, first))
 	operator := first.Operator()
@@ -252,11 +260,11 @@ func TestExportGivesNoAccessThatKeystoneDoesNot(t *testing.T) {
 		}
 	}
 
-	second := testcluster.Start(t, 1).Nodes[0]
+	second := testnode.New(t)
 	o := testimport.Syncing(t, second)
 	o.DeleteAfter = iam.SuspensionTime
 	testimport.CaughtUp(t, exported, o)
-	for _, n := range []*testcluster.Node{first, second} {
+	for _, n := range []*testnode.Node{first, second} {
 		if v := testimport.Compare(t, exported, n, verify.Options{}); !v.Same {
 			t.Errorf("%+v", v.Differences)
 		}

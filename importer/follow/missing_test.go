@@ -10,14 +10,14 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
 	"github.com/keystone-auth/keystone/importer/schema"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
 // withNamedRows runs a test with an import and with both kinds of sync. user1 has the role editor, with the scope
 // read:news, and is in the group staff. after changes the database, and returns how many rows the next run deletes.
-func withNamedRows(t *testing.T, test func(t *testing.T, n *testcluster.Node, after func(change string) int)) {
+func withNamedRows(t *testing.T, test func(t *testing.T, n *testnode.Node, after func(change string) int)) {
 	for _, way := range []string{byImport, follow.Logical, follow.Polling} {
 		t.Run(way, func(t *testing.T) {
 			database, n := testimport.TenUsers(t)
@@ -57,7 +57,8 @@ func withNamedRows(t *testing.T, test func(t *testing.T, n *testcluster.Node, af
 }
 
 func TestMissingRoleScopeAndGroupComeBackWhole(t *testing.T) {
-	withNamedRows(t, func(t *testing.T, n *testcluster.Node, after func(string) int) {
+	t.Parallel()
+	withNamedRows(t, func(t *testing.T, n *testnode.Node, after func(string) int) {
 		operator, ctx := n.Operator(), t.Context()
 		checked(operator.CreateScope(ctx, api.CreateScopeRequest{Name: "read:own"}))(t)
 		checked(operator.CreateRole(ctx, api.RoleRequest{Name: "own", Scopes: []string{"read:news"}}))(t)
@@ -115,7 +116,8 @@ func TestMissingRoleScopeAndGroupComeBackWhole(t *testing.T) {
 }
 
 func TestRenamedRowTakesNoHoldersFromAMissingOne(t *testing.T) {
-	withNamedRows(t, func(t *testing.T, n *testcluster.Node, after func(string) int) {
+	t.Parallel()
+	withNamedRows(t, func(t *testing.T, n *testnode.Node, after func(string) int) {
 		operator, ctx := n.Operator(), t.Context()
 		checked(operator.SetRoles(ctx, "user2", []string{"editor"}))(t)
 		checked(operator.ChangeMembers(ctx, "staff", api.MembersRequest{Add: []string{"user2"}}))(t)
@@ -137,7 +139,8 @@ func TestRenamedRowTakesNoHoldersFromAMissingOne(t *testing.T) {
 }
 
 func TestExportFindsANamedImportWithAMapping(t *testing.T) {
-	database, n := testpostgres.Database(t), testcluster.Start(t, 1).Nodes[0]
+	t.Parallel()
+	database, n := testpostgres.Database(t), testnode.New(t)
 	testimport.Some(t, database, 20)
 
 	operator, ctx := n.Operator(), t.Context()
@@ -161,7 +164,8 @@ func TestExportFindsANamedImportWithAMapping(t *testing.T) {
 }
 
 func TestSecondSwitchIsLikeTheFirst(t *testing.T) {
-	database, n := testpostgres.Database(t), testcluster.Start(t, 1).Nodes[0]
+	t.Parallel()
+	database, n := testpostgres.Database(t), testnode.New(t)
 	testimport.Some(t, database, 20)
 	testimport.Execute(t, database, testimport.NewUser(1), testimport.NewUser(2), testimport.NewUser(3), `INSERT INTO scopes (id, name)
 		SELECT gen_random_uuid(), unnest('{read:profile,write:profile,read:users,write:users,admin:users}'::text[]) ON CONFLICT DO NOTHING`)

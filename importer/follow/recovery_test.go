@@ -15,14 +15,14 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // recovering are the options of a sync that starts over, as that of the command line does.
-func recovering(t *testing.T, database, method string, n *testcluster.Node) follow.Options {
+func recovering(t *testing.T, database, method string, n *testnode.Node) follow.Options {
 	o := testimport.Syncing(t, n)
 	o.Method = method
 	o.FullEvery = o.Every
@@ -34,7 +34,7 @@ func recovering(t *testing.T, database, method string, n *testcluster.Node) foll
 }
 
 // keepSyncing runs a sync that must last until the end of the test.
-func keepSyncing(t *testing.T, database string, n *testcluster.Node, o follow.Options) {
+func keepSyncing(t *testing.T, database string, n *testnode.Node, o follow.Options) {
 	t.Helper()
 	stop := testimport.Background(t, database, o)
 	t.Cleanup(func() {
@@ -47,7 +47,7 @@ func keepSyncing(t *testing.T, database string, n *testcluster.Node, o follow.Op
 	testimport.Eventually(t, database, n)
 }
 
-func awaitSyncState(t *testing.T, n *testcluster.Node, want string) {
+func awaitSyncState(t *testing.T, n *testnode.Node, want string) {
 	t.Helper()
 	testwait.Until(t, "the sync is "+want, func() bool {
 		state, err := n.Operator().ImportState(t.Context(), "old")
@@ -55,13 +55,14 @@ func awaitSyncState(t *testing.T, n *testcluster.Node, want string) {
 	})
 }
 
-func banAndAwait(t *testing.T, database string, n *testcluster.Node, id int) {
+func banAndAwait(t *testing.T, database string, n *testnode.Node, id int) {
 	t.Helper()
 	testimport.Execute(t, database, fmt.Sprint("UPDATE users SET status = 'banned' WHERE id = ", id))
 	testwait.Until(t, "the ban arrives", func() bool { return strings.Contains(shutOut(t, n), fmt.Sprintf("user%d disabled", id)) })
 }
 
 func TestSyncWaitsForOneTimeRuns(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		t.Run(method, func(t *testing.T) {
 			database, n := testimport.TenUsers(t)
@@ -89,6 +90,7 @@ func TestSyncWaitsForOneTimeRuns(t *testing.T) {
 }
 
 func TestSyncTakesOverFromAnAbandonedImport(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := recovering(t, database, follow.Polling, n)
 	o.Patience = 300 * time.Millisecond
@@ -100,6 +102,7 @@ func TestSyncTakesOverFromAnAbandonedImport(t *testing.T) {
 }
 
 func TestOneOfTwoContinuousSyncsEnds(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := recovering(t, database, follow.Polling, n)
 	o.UntilIdle = false
@@ -127,6 +130,7 @@ func TestOneOfTwoContinuousSyncsEnds(t *testing.T) {
 }
 
 func TestSyncOutlastsAnOutageWithItsDoubts(t *testing.T) {
+	t.Parallel()
 	server := testpostgres.New(t)
 	for _, c := range []struct{ method, change, doubts string }{
 		{follow.Logical, "SELECT", ""},
@@ -135,7 +139,7 @@ func TestSyncOutlastsAnOutageWithItsDoubts(t *testing.T) {
 		{follow.Polling, "ALTER TABLE users RENAME password_hash TO other", "unreadable"},
 	} {
 		t.Run(c.doubts, func(t *testing.T) {
-			database, n := server.Database(t), testcluster.Start(t, 1).Nodes[0]
+			database, n := server.Database(t), testnode.New(t)
 			testimport.Execute(t, database, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, status text DEFAULT 'active');
 				INSERT INTO users SELECT n, 'user' || n, `+testimport.QuotedHash(t)+` FROM generate_series(1, 3) n;
 				CREATE TABLE roles (id int PRIMARY KEY, name text); INSERT INTO roles VALUES (1, 'clerk');
@@ -158,6 +162,7 @@ func TestSyncOutlastsAnOutageWithItsDoubts(t *testing.T) {
 }
 
 func TestSyncRenewsAnOvergrownSlot(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	elsewhere, err := pgx.Connect(t.Context(), testpostgres.Database(t))
 	if err != nil {
@@ -182,6 +187,7 @@ func TestSyncRenewsAnOvergrownSlot(t *testing.T) {
 }
 
 func TestSyncDoesNotUndoAStricterImport(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD tier int DEFAULT 1; UPDATE users SET tier = 2 WHERE id = 2")
 	o := recovering(t, database, follow.Polling, n)

@@ -11,12 +11,13 @@ import (
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestReloadInStepsDeletesNobody(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		for _, loss := range []string{"TRUNCATE users", "DELETE FROM users", "DELETE FROM users WHERE id < 10"} {
 			t.Run(method+"/"+loss, func(t *testing.T) {
@@ -51,6 +52,7 @@ func TestReloadInStepsDeletesNobody(t *testing.T) {
 }
 
 func TestUserWhoIsEnabledDuringAReloadIsKept(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling
@@ -75,7 +77,7 @@ func TestUserWhoIsEnabledDuringAReloadIsKept(t *testing.T) {
 	wantAwaitingDeletion(t, n, 2)
 }
 
-func wantAwaitingDeletion(t *testing.T, n *testcluster.Node, users int) {
+func wantAwaitingDeletion(t *testing.T, n *testnode.Node, users int) {
 	t.Helper()
 	if rows := checked(n.Operator().ImportedRows(t.Context(), "old", "user", ""))(t); len(rows.WaitedSeconds) != users {
 		t.Errorf("these await deletion: %v, want %d users", rows.WaitedSeconds, users)
@@ -83,6 +85,7 @@ func wantAwaitingDeletion(t *testing.T, n *testcluster.Node, users int) {
 }
 
 func TestUserWhoWasEnabledDespiteAnUnreadableRowLosesAccessWithIt(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling
@@ -102,6 +105,7 @@ func TestUserWhoWasEnabledDespiteAnUnreadableRowLosesAccessWithIt(t *testing.T) 
 }
 
 func TestUserWhoIsEnabledAfterTheirUnreadableRowHasGoneKeepsAccess(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling
@@ -120,6 +124,7 @@ func TestUserWhoIsEnabledAfterTheirUnreadableRowHasGoneKeepsAccess(t *testing.T)
 }
 
 func TestSyncKeepsAnEnabledUserWhomAnImportMissed(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling
@@ -137,6 +142,7 @@ func TestSyncKeepsAnEnabledUserWhomAnImportMissed(t *testing.T) {
 }
 
 func TestMissingLastAdministratorIsSuspendedOnceThereIsAnother(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling
@@ -162,6 +168,7 @@ func TestMissingLastAdministratorIsSuspendedOnceThereIsAnother(t *testing.T) {
 }
 
 func TestPollingSuspendsBeforeItDeletes(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "CREATE SCHEMA saved; CREATE TABLE saved.rows AS TABLE users")
 	o := recovering(t, database, follow.Polling, n)
@@ -228,6 +235,7 @@ const (
 )
 
 func TestPollingKeepsOtherRowsThroughAReload(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, namedTables, namedRows)
 	o := recovering(t, database, follow.Polling, n)
@@ -275,6 +283,7 @@ func TestPollingKeepsOtherRowsThroughAReload(t *testing.T) {
 }
 
 func TestRoleAndScopeThatReturnUnderNewIDsStay(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		method       string
 		importsFirst bool // like a poll, an import brings new rows and deletes none
@@ -319,6 +328,7 @@ func TestRoleAndScopeThatReturnUnderNewIDsStay(t *testing.T) {
 }
 
 func TestClientThatIsDisabledDuringAReloadStaysSo(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, namedTables, namedRows)
 	o := recovering(t, database, follow.Polling, n)
@@ -343,6 +353,7 @@ func TestClientThatIsDisabledDuringAReloadStaysSo(t *testing.T) {
 }
 
 func TestSyncFollowsARecreatedRole(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		t.Run(method, func(t *testing.T) {
 			database, n := testimport.TenUsers(t)
@@ -366,6 +377,7 @@ func TestSyncFollowsARecreatedRole(t *testing.T) {
 }
 
 func TestRefusedRowRestsUntilSomethingChanges(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := recovering(t, database, follow.Polling, n)
 	o.ReviewEvery = time.Hour

@@ -18,6 +18,7 @@ import (
 )
 
 func TestRestartedSyncRevokesByWhatIsLeft(t *testing.T) {
+	t.Parallel()
 	const users = "roles: {table: teams}, users: {columns: {bio: about}, access: {status: [active], held: blocked}"
 	for name, text := range map[string]string{
 		"older": "{decisions: {bans: blocked}, tables: {" + users + "}}}",
@@ -94,6 +95,7 @@ func restartAfterMigrations(t *testing.T, m mapping.Mapping) {
 }
 
 func TestEditedAndForgottenMappings(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD tier int DEFAULT 1; UPDATE users SET tier = 2 WHERE id = 2")
 	o := testimport.Syncing(t, n)
@@ -127,6 +129,7 @@ func TestEditedAndForgottenMappings(t *testing.T) {
 }
 
 func TestEveryKindOfForgottenRule(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ table, mapping string }{
 		{"bans", "decisions: {bans: blocked}"},
 		{"fobs", "second_factors: {fobs: user_id}"},
@@ -147,6 +150,7 @@ func TestEveryKindOfForgottenRule(t *testing.T) {
 }
 
 func TestUneditedDraftMayBeLeftOut(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD banned bool, ADD ban_expires timestamptz",
 		"ALTER TABLE users ADD email_verified_at timestamptz DEFAULT now(), ADD inserted_at timestamp",

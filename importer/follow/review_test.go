@@ -10,13 +10,13 @@ import (
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
-func awaitDoubts(t *testing.T, n *testcluster.Node, name, want string) {
+func awaitDoubts(t *testing.T, n *testnode.Node, name, want string) {
 	t.Helper()
 	testwait.Until(t, "the sync does not report the doubts: "+want, func() bool {
 		state, err := n.Operator().ImportState(t.Context(), name)
@@ -25,6 +25,7 @@ func awaitDoubts(t *testing.T, n *testcluster.Node, name, want string) {
 }
 
 func TestSyncInDoubtOnlyRevokes(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD standing text")
 	for _, method := range []string{follow.Logical, follow.Polling} {
@@ -52,6 +53,7 @@ func TestSyncInDoubtOnlyRevokes(t *testing.T) {
 }
 
 func TestPollNoticesANewStatusColumn(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD updated_at timestamptz; UPDATE users SET status = 'banned' WHERE id = 1")
 	o := testimport.Syncing(t, n)
@@ -69,6 +71,7 @@ func TestPollNoticesANewStatusColumn(t *testing.T) {
 }
 
 func TestSyncStartsDespiteQuestions(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	testimport.CaughtUp(t, database, o)
@@ -96,9 +99,10 @@ func TestSyncStartsDespiteQuestions(t *testing.T) {
 }
 
 func TestWithheldChangesOfEveryKindArriveLater(t *testing.T) {
-	database, c := testpostgres.Database(t), testcluster.Start(t, 1)
+	t.Parallel()
+	database, n := testpostgres.Database(t), testnode.New(t)
 	testimport.Some(t, database, 30)
-	o := testimport.Syncing(t, c.Nodes[0])
+	o := testimport.Syncing(t, n)
 	testimport.CaughtUp(t, database, o)
 	testimport.Execute(t, database, writes...)
 	o.MaxDeleted = 30
@@ -109,10 +113,11 @@ func TestWithheldChangesOfEveryKindArriveLater(t *testing.T) {
 
 	o.CopyDoubt = nil
 	testimport.CaughtUp(t, database, o)
-	testimport.Same(t, database, c)
+	testimport.Same(t, database, n)
 }
 
 func TestRunningSyncOutlastsAnEmptyTable(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	testimport.CaughtUp(t, database, o)
@@ -130,6 +135,7 @@ func TestRunningSyncOutlastsAnEmptyTable(t *testing.T) {
 }
 
 func TestRunningSyncOutlastsMigrations(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		database, n := testimport.TenUsers(t)
 		o := testimport.Syncing(t, n)
@@ -157,6 +163,7 @@ func TestRunningSyncOutlastsMigrations(t *testing.T) {
 }
 
 func TestSyncKeepsUsersWithPaddedIDs(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ALTER id TYPE char(8) USING CASE id WHEN 1 THEN 'short' ELSE lpad(id::text, 8, '0') END")
 	o := testimport.Syncing(t, n)

@@ -13,8 +13,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
 	"github.com/keystone-auth/keystone/importer/verify"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
@@ -28,7 +28,7 @@ const (
 )
 
 // fiftyUsers makes a source with the schema, and the options of a sync that shares the node with others.
-func fiftyUsers(t *testing.T, n *testcluster.Node, schema string) (database string, o follow.Options) {
+func fiftyUsers(t *testing.T, n *testnode.Node, schema string) (database string, o follow.Options) {
 	t.Helper()
 	database = testpostgres.Database(t)
 	testimport.Execute(t, database, schema, "INSERT INTO users (id, username, password_hash) SELECT n, current_database() || '_' || n, '"+testimport.AnyHash+"' FROM generate_series(1, 50) n")
@@ -64,6 +64,7 @@ func whileFollowing(t *testing.T, database string, o follow.Options, change func
 }
 
 func TestSyncLeavesTheSourceWritable(t *testing.T) {
+	t.Parallel()
 	const (
 		logical, polling = follow.Logical, follow.Polling
 		full             = "ALTER TABLE users REPLICA IDENTITY FULL;"
@@ -79,7 +80,7 @@ func TestSyncLeavesTheSourceWritable(t *testing.T) {
 		pollingFrom18 = polling
 	}
 
-	n := testcluster.Start(t, 1).Nodes[0]
+	n := testnode.New(t)
 	for _, c := range []struct{ name, schema, method string }{
 		{"generated column", keyed + generated, logical},
 		{"generated column in the identity", keyed + generated + full, pollingFrom18},
@@ -129,7 +130,8 @@ func TestSyncLeavesTheSourceWritable(t *testing.T) {
 }
 
 func TestRowLevelSecurityIsRefused(t *testing.T) {
-	n := testcluster.Start(t, 1).Nodes[0]
+	t.Parallel()
+	n := testnode.New(t)
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		t.Run(method, func(t *testing.T) {
 			database, o := fiftyUsers(t, n, keyed+"CREATE ROLE tenant LOGIN REPLICATION; GRANT SELECT ON users TO tenant; CREATE PUBLICATION keystone_sync FOR TABLE users")
@@ -173,7 +175,8 @@ func TestRowLevelSecurityIsRefused(t *testing.T) {
 }
 
 func TestMassDeletionSuspends(t *testing.T) {
-	n := testcluster.Start(t, 1).Nodes[0]
+	t.Parallel()
+	n := testnode.New(t)
 	const hard, soft = "DELETE FROM users WHERE id <= 10", "UPDATE users SET deleted_at = now(), updated_at = now() WHERE id <= 10"
 	for _, c := range []struct {
 		method, change string

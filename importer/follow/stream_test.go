@@ -10,6 +10,7 @@ import (
 
 // pgx closes a broken connection in a goroutine of its own. The race detector notices if the stream writes to it as well.
 func TestBrokenStreamIsLeftAlone(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	for range 10 {
 		conn, err := pgconn.Connect(t.Context(), database)

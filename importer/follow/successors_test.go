@@ -9,14 +9,14 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 )
 
 const byImport = "import"
 
 // eachWayToCopy runs a test with an import and with both kinds of sync. run returns the deleted and the failed rows.
-func eachWayToCopy(t *testing.T, test func(*testing.T, string, *testcluster.Node, func() (int, int))) {
+func eachWayToCopy(t *testing.T, test func(*testing.T, string, *testnode.Node, func() (int, int))) {
 	for _, way := range []string{byImport, follow.Logical, follow.Polling} {
 		t.Run(way, func(t *testing.T) {
 			database, n := testimport.TenUsers(t)
@@ -54,7 +54,8 @@ func wantRun(t *testing.T, after string, run func() (int, int), deleted, failed 
 }
 
 func TestRowsDeletedInKeystoneFailNoRun(t *testing.T) {
-	eachWayToCopy(t, func(t *testing.T, database string, n *testcluster.Node, run func() (int, int)) {
+	t.Parallel()
+	eachWayToCopy(t, func(t *testing.T, database string, n *testnode.Node, run func() (int, int)) {
 		operator := n.Operator()
 		for _, err := range []error{
 			operator.DeleteUser(t.Context(), "user1"),
@@ -77,7 +78,8 @@ func TestRowsDeletedInKeystoneFailNoRun(t *testing.T) {
 }
 
 func TestNewRowTakesTheNamesOfAMissingOne(t *testing.T) {
-	eachWayToCopy(t, func(t *testing.T, database string, n *testcluster.Node, run func() (int, int)) {
+	t.Parallel()
+	eachWayToCopy(t, func(t *testing.T, database string, n *testnode.Node, run func() (int, int)) {
 		owner := client.KeyOwner{User: "user2"}
 		checked(n.Operator().CreateAPIKey(t.Context(), owner, api.APIKeyRequest{Name: "job"}))(t)
 
@@ -107,6 +109,7 @@ func TestNewRowTakesTheNamesOfAMissingOne(t *testing.T) {
 }
 
 func TestImportDeletesFewUsersForTheirNames(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Options(t, n)
 	testimport.ImportFrom(t, database, o)
@@ -133,7 +136,8 @@ func TestImportDeletesFewUsersForTheirNames(t *testing.T) {
 }
 
 func TestClientKeepsItsKeysThroughAReload(t *testing.T) {
-	eachWayToCopy(t, func(t *testing.T, database string, n *testcluster.Node, run func() (int, int)) {
+	t.Parallel()
+	eachWayToCopy(t, func(t *testing.T, database string, n *testnode.Node, run func() (int, int)) {
 		billing := client.KeyOwner{Client: "billing"}
 		checked(n.Operator().CreateAPIKey(t.Context(), billing, api.APIKeyRequest{Name: "job"}))(t)
 
@@ -160,6 +164,7 @@ func TestClientKeepsItsKeysThroughAReload(t *testing.T) {
 }
 
 func TestSyncDeletesMissingClientsOnlyWhenAsked(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{follow.Logical, follow.Polling} {
 		t.Run(method, func(t *testing.T) {
 			database, n := testimport.TenUsers(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testimport"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
@@ -42,23 +43,24 @@ var writes = []string{
 // TestSyncFollows: whatever changes at the source changes in the cluster, and what was changed before the sync began but
 // after the import, or while it did not run, does so as well.
 func TestSyncFollows(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	testimport.Some(t, database, 1000)
-	c := testcluster.Start(t, 1)
-	o := testimport.Syncing(t, c.Nodes[0])
+	target := testnode.New(t)
+	o := testimport.Syncing(t, target)
 	if _, err := testimport.Open(t, database).Import(t.Context(), o.Options); err != nil {
 		t.Fatal(err)
 	}
 	testimport.Execute(t, database, "DELETE FROM users WHERE id IN (SELECT id FROM users ORDER BY id DESC LIMIT 10)", "UPDATE users SET bio = 'between import and sync'")
 	first := testimport.CaughtUp(t, database, o)
-	testimport.Same(t, database, c)
+	testimport.Same(t, database, target)
 	if first.Suspended != 10 || first.Deleted != 0 || first.Updated == 0 || first.Created != 0 {
 		t.Errorf("%+v", first)
 	}
 	testimport.Execute(t, database, writes...)
 	o.Batch = 3 // names change hands between rows of several requests
 	second := testimport.CaughtUp(t, database, o)
-	testimport.Same(t, database, c)
+	testimport.Same(t, database, target)
 	if second.Refused != 0 || second.Created != 3 || second.Transactions == 0 || second.Unchanged > 100 {
 		t.Errorf("%+v", second)
 	}
@@ -73,7 +75,7 @@ func TestSyncFollows(t *testing.T) {
 		t.Fatal(err)
 	}
 	fourth := testimport.CaughtUp(t, database, o)
-	testimport.Same(t, database, c)
+	testimport.Same(t, database, target)
 	if fourth.Created != 0 || fourth.Deleted != 0 {
 		t.Errorf("%+v", fourth)
 	}
@@ -90,6 +92,7 @@ func TestSyncFollows(t *testing.T) {
 // TestSyncSurvives: the sync, the leader and the database end in the middle of a stream of changes, and a transaction comes
 // that is larger than a request. In the end both sides are the same.
 func TestSyncSurvives(t *testing.T) {
+	t.Parallel()
 	server := testpostgres.New(t)
 	database := server.Database(t)
 	testimport.Some(t, database, 2000)
@@ -133,7 +136,7 @@ func TestSyncSurvives(t *testing.T) {
 	c.WaitReady()
 	testimport.Execute(t, database, writes[0], "DELETE FROM users WHERE username LIKE 'person00001%'")
 	last := testimport.CaughtUp(t, database, o)
-	testimport.Same(t, database, c)
+	testimport.Same(t, database, c.Nodes[0])
 	if last.Created != 1 || last.Suspended == 0 || last.Refused != 0 {
 		t.Errorf("%+v", last)
 	}
@@ -158,10 +161,11 @@ func brokenOff(t *testing.T, database string, o follow.Options) {
 
 // TestSyncGuardsTheDisk: when the source must keep too much of its log, the slot goes. The next sync reads everything anew.
 func TestSyncGuardsTheDisk(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	testimport.Some(t, database, 200)
-	c := testcluster.Start(t, 1)
-	o := testimport.Syncing(t, c.Nodes[0])
+	target := testnode.New(t)
+	o := testimport.Syncing(t, target)
 	testimport.CaughtUp(t, database, o)
 
 	// As long as a transaction is open, the log from its beginning on is needed.
@@ -190,13 +194,13 @@ func TestSyncGuardsTheDisk(t *testing.T) {
 	if last := testimport.CaughtUp(t, database, o); last.Created != 1 || last.Suspended != 1 {
 		t.Errorf("%+v", last)
 	}
-	testimport.Same(t, database, c)
+	testimport.Same(t, database, target)
 }
 
 // people counts the users of a node.
-func people(t *testing.T, n *testcluster.Node) uint64 {
+func people(t *testing.T, n *testnode.Node) uint64 {
 	t.Helper()
-	meta, err := n.Running().Store().Meta()
+	meta, err := n.Store().Meta()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,12 +209,13 @@ func people(t *testing.T, n *testcluster.Node) uint64 {
 
 // TestSyncMistakes: what looks like a mistake at the source deletes nothing here.
 func TestSyncMistakes(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	testimport.Some(t, database, 300)
-	c := testcluster.Start(t, 1)
-	o := testimport.Syncing(t, c.Nodes[0])
+	n := testnode.New(t)
+	o := testimport.Syncing(t, n)
 	testimport.CaughtUp(t, database, o)
-	before := people(t, c.Nodes[0])
+	before := people(t, n)
 	testimport.Execute(t, database, "TRUNCATE user_roles, users CASCADE")
 	source := testimport.Open(t, database)
 	if err := follow.Sync(t.Context(), source, o); err == nil || !strings.Contains(err.Error(), "was truncated in the source") {
@@ -227,25 +232,26 @@ func TestSyncMistakes(t *testing.T) {
 		}
 	}
 
-	if after := people(t, c.Nodes[0]); after != before {
+	if after := people(t, n); after != before {
 		t.Errorf("of %d users, %d are left", before, after)
 	}
 
 	o.MaxDeleted = 300
 	testimport.CaughtUp(t, database, o)
-	testimport.Same(t, database, c)
+	testimport.Same(t, database, n)
 }
 
 // TestSyncPolls: without the right to replicate, the same changes come, and more slowly.
 func TestSyncPolls(t *testing.T) {
+	t.Parallel()
 	database := testpostgres.Database(t)
 	testimport.Some(t, database, 500)
 	testimport.Execute(t, database, "CREATE ROLE poor LOGIN; GRANT SELECT ON ALL TABLES IN SCHEMA public TO poor")
 	t.Cleanup(func() { _ = testimport.Attempt(context.Background(), database, "DROP OWNED BY poor; DROP ROLE poor") })
-	c := testcluster.Start(t, 1)
+	target := testnode.New(t)
 	var mu sync.Mutex
 	var said []string
-	o := testimport.Syncing(t, c.Nodes[0])
+	o := testimport.Syncing(t, target)
 	o.Method = follow.Auto
 	o.Say = func(text string) {
 		mu.Lock()
@@ -255,7 +261,7 @@ func TestSyncPolls(t *testing.T) {
 
 	poor := strings.Replace(database, "user=keystone", "user=poor", 1)
 	testimport.CaughtUp(t, poor, o)
-	testimport.Same(t, database, c)
+	testimport.Same(t, database, target)
 
 	if text := strings.Join(said, " "); !strings.Contains(text, "The sync uses polling") || !strings.Contains(text, "ALTER ROLE \"poor\" REPLICATION") {
 		t.Errorf("it says %s", text)
@@ -269,9 +275,9 @@ func TestSyncPolls(t *testing.T) {
 	o.Method = follow.Auto
 	stop := testimport.Background(t, poor, o)
 	testimport.Execute(t, database, writes...)
-	testimport.Eventually(t, database, c.Nodes[0])
+	testimport.Eventually(t, database, target)
 	testimport.Execute(t, database, testimport.NewUser(7), "DELETE FROM users WHERE username = 'new2'")
-	testimport.Eventually(t, database, c.Nodes[0])
+	testimport.Eventually(t, database, target)
 
 	if err := stop(); err != nil {
 		t.Error(err)

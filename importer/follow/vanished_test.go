@@ -13,6 +13,7 @@ import (
 )
 
 func TestVanishedRestrictionLetsNobodyIn(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, `ALTER TABLE users ADD is_active bool, ADD expires_at date, ADD deleted_at date, ADD totp_enabled bool;
 		UPDATE users SET is_active = id <> 1, expires_at = CASE id WHEN 2 THEN date '2020-01-01' END;
@@ -63,6 +64,7 @@ func TestVanishedRestrictionLetsNobodyIn(t *testing.T) {
 }
 
 func TestDroppedRestrictionMattersOnlyIfSomebodyGains(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, `ALTER TABLE users ADD is_active bool DEFAULT true, ADD expires_at date, ADD deleted_at date, ADD banned bool;
 		UPDATE users SET status = 'banned' WHERE id = 3`)
@@ -89,6 +91,7 @@ func TestDroppedRestrictionMattersOnlyIfSomebodyGains(t *testing.T) {
 }
 
 func TestVanishedRestrictionWithoutRecord(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling
@@ -128,6 +131,7 @@ func TestVanishedRestrictionWithoutRecord(t *testing.T) {
 }
 
 func TestRenamedEmailColumnErasesNothing(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD email text; UPDATE users SET email = username || '@example.org'")
 	o := testimport.Syncing(t, n)
@@ -143,6 +147,7 @@ func TestRenamedEmailColumnErasesNothing(t *testing.T) {
 }
 
 func TestUserDeletedDuringASyncStaysDeleted(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	testimport.Execute(t, database, "ALTER TABLE users ADD deleted_at date")
 	o := testimport.Syncing(t, n)
@@ -160,6 +165,7 @@ func TestUserDeletedDuringASyncStaysDeleted(t *testing.T) {
 }
 
 func TestPossibleRenameOnlyWarns(t *testing.T) {
+	t.Parallel()
 	database, n := testimport.TenUsers(t)
 	o := testimport.Syncing(t, n)
 	o.Method = follow.Polling

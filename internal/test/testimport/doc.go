@@ -1,2 +1,2 @@
-// Package testimport imports, syncs and verifies a database against a test cluster.
+// Package testimport imports, syncs and verifies a database against a test node or cluster.
 package testimport

@@ -13,18 +13,25 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/importer/mapping"
 	"github.com/keystone-auth/keystone/importer/verify"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testnode"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/store"
 )
 
+// Node is a node of package testnode or testcluster.
+type Node interface {
+	Operator() *client.Client
+	Store() *store.Store
+}
+
 // Options are those of an import into the nodes, the first one at first.
-func Options(t *testing.T, nodes ...*testcluster.Node) importer.Options {
+func Options[N Node](t *testing.T, nodes ...N) importer.Options {
 	t.Helper()
 	o := importer.Options{
 		Name:       "old",
@@ -80,10 +87,10 @@ func deadlocked(err error) bool {
 }
 
 // UsersOf goes through the users of a node, in the order of their ids.
-func UsersOf(t *testing.T, n *testcluster.Node) iter.Seq[iam.User] {
+func UsersOf(t *testing.T, n Node) iter.Seq[iam.User] {
 	t.Helper()
 	return func(yield func(iam.User) bool) {
-		if err := n.Running().Store().View(func(r *store.Reader) error {
+		if err := n.Store().View(func(r *store.Reader) error {
 			var after iam.ID
 			for {
 				page := r.Users(after, 1000)
@@ -106,7 +113,7 @@ func UsersOf(t *testing.T, n *testcluster.Node) iter.Seq[iam.User] {
 }
 
 // CountUsers counts the users of a node.
-func CountUsers(t *testing.T, n *testcluster.Node) (count int) {
+func CountUsers(t *testing.T, n Node) (count int) {
 	t.Helper()
 	for range UsersOf(t, n) {
 		count++
@@ -114,13 +121,13 @@ func CountUsers(t *testing.T, n *testcluster.Node) (count int) {
 	return count
 }
 
-// TenUsers returns a source with the users user1 to user10, and an empty cluster.
-func TenUsers(t *testing.T) (database string, n *testcluster.Node) {
+// TenUsers returns a source with the users user1 to user10, and an empty node.
+func TenUsers(t *testing.T) (database string, n *testnode.Node) {
 	t.Helper()
 	database = testpostgres.Database(t)
 	Execute(t, database, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, status text DEFAULT 'active', locked_until text);
 		INSERT INTO users SELECT n, 'user' || n, `+QuotedHash(t)+` FROM generate_series(1, 10) n`)
-	return database, testcluster.Start(t, 1).Nodes[0]
+	return database, testnode.New(t)
 }
 
 // ImportFrom imports a database without a mapping.
@@ -155,12 +162,12 @@ func WantError(t *testing.T, err error, text string) {
 }
 
 // SnapshotOf returns the live store of a node, for an export or a comparison.
-func SnapshotOf(n *testcluster.Node) *export.Snapshot {
-	return &export.Snapshot{Store: n.Running().Store(), ClusterID: "cluster of " + n.Name}
+func SnapshotOf(n Node) *export.Snapshot {
+	return &export.Snapshot{Store: n.Store(), ClusterID: "cluster of the test"}
 }
 
 // Compare verifies a database against a node.
-func Compare(t *testing.T, database string, n *testcluster.Node, o verify.Options) *verify.Report {
+func Compare(t *testing.T, database string, n Node, o verify.Options) *verify.Report {
 	t.Helper()
 	o.Most = 1000
 	v, err := verify.Run(t.Context(), Open(t, database), SnapshotOf(n), o)

@@ -18,13 +18,12 @@ import (
 	"github.com/keystone-auth/keystone/importer/fill"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/verify"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
 // Syncing are the options of a sync that ends when it has caught up.
-func Syncing(t *testing.T, nodes ...*testcluster.Node) follow.Options {
+func Syncing[N Node](t *testing.T, nodes ...N) follow.Options {
 	t.Helper()
 	o := Options(t, nodes...)
 	o.Note = func(n api.ImportNote) error { t.Logf("%+v", n); return nil }
@@ -68,18 +67,18 @@ func SyncInBackground(t *testing.T, source *importer.Source, o follow.Options) (
 }
 
 // Same expects that source and cluster are equal, row by row.
-func Same(t *testing.T, database string, c *testcluster.Cluster) {
+func Same(t *testing.T, database string, n Node) {
 	t.Helper()
-	if v := Differences(t, database, c.Nodes[0]); !v.Same {
+	if v := Differences(t, database, n); !v.Same {
 		t.Fatalf("%d differences: %+v", int64(len(v.Differences))+v.More, v.Differences)
 	}
 }
 
 // Differences is Compare with the usual options.
-func Differences(t *testing.T, database string, n *testcluster.Node) *verify.Report {
+func Differences(t *testing.T, database string, n Node) *verify.Report {
 	t.Helper()
 	var file bytes.Buffer
-	if _, err := n.Running().Store().Copy(&file); err != nil {
+	if _, err := n.Store().Copy(&file); err != nil {
 		t.Fatal(err)
 	}
 
@@ -102,7 +101,7 @@ func Differences(t *testing.T, database string, n *testcluster.Node) *verify.Rep
 }
 
 // Eventually waits until both sides are equal.
-func Eventually(t *testing.T, database string, n *testcluster.Node) {
+func Eventually(t *testing.T, database string, n Node) {
 	t.Helper()
 	testwait.Poll(t, "the cluster does not come to be what the source is", func() error {
 		if v := Differences(t, database, n); !v.Same {

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/httpapi"
@@ -25,6 +26,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/state/settings"
 	"github.com/keystone-auth/keystone/store"
 )
+
+// Password is that of the users that CreateUser makes.
+const Password = "Zx9!kestrel-Moor"
 
 // Node is a running node. When the test ends, its state must pass the store's check.
 type Node struct {
@@ -60,7 +64,7 @@ func NewWith(t testing.TB, o Options) *Node {
 	}
 
 	n := &Node{t: t}
-	services, api, err := node.StartServices(config, func(machine *fsm.FSM) node.Log {
+	services, parts, err := node.StartServices(config, func(machine *fsm.FSM) node.Log {
 		n.Log = newLog(config.Name, machine)
 		return n.Log
 	})
@@ -68,12 +72,12 @@ func NewWith(t testing.TB, o Options) *Node {
 	n.atEnd(func() { n.stop(services) })
 	n.must(services.Duties().Round(t.Context()))
 
-	api.Cluster = n.Log
+	parts.Cluster = n.Log
 	if o.API != nil {
-		o.API(&api)
+		o.API(&parts)
 	}
 
-	n.Server = httpapi.New(api)
+	n.Server = httpapi.New(parts)
 	n.publicAddress = sync.OnceValue(n.servePublic)
 	n.operatorAddress = sync.OnceValue(n.serveOperator)
 	return n
@@ -117,11 +121,26 @@ func (n *Node) stop(services *node.Services) {
 // Store returns the node's state, for reading.
 func (n *Node) Store() *store.Store { return n.Server.Store }
 
+// URL returns the address of the node's API.
+func (n *Node) URL() string { return n.publicAddress() }
+
 // Client asks this node over HTTP, as everybody does.
-func (n *Node) Client() *client.Client { return n.dial(n.publicAddress()) }
+func (n *Node) Client() *client.Client { return n.dial(n.URL()) }
 
 // Operator asks this node over its Unix socket.
 func (n *Node) Operator() *client.Client { return n.dial(n.operatorAddress()) }
+
+// CreateUser makes a user with [Password].
+func (n *Node) CreateUser(name string) api.User {
+	n.t.Helper()
+	u, err := n.Operator().CreateUser(n.t.Context(), api.CreateUserRequest{
+		Username: name,
+		Email:    name + "@example.org",
+		Password: Password,
+	})
+	n.must(err)
+	return u
+}
 
 func (n *Node) dial(address string) *client.Client {
 	c, err := client.New(address)

@@ -1,8 +1,8 @@
 // Package testpostgres gives tests a real PostgreSQL: the binaries that are installed, a data folder of its own, a Unix
 // socket in a folder that nobody else may enter, and no TCP port.
 //
-// The databases of one test binary share a server, which a watcher ends and removes with the binary,
-// however that came to its end. A test that stops or kills its server takes one of its own from [New].
+// Tests use the servers of their binary in turn, and a watcher ends and removes each server with the binary, however that
+// came to its end. A test that stops or kills its server takes one of its own from [New].
 package testpostgres
 
 import (
@@ -51,16 +51,13 @@ type Server struct {
 	made atomic.Int64  // databases
 }
 
-// Database makes an empty database on the server of this test binary and returns its URL. The database
-// goes when the test ends.
+// Database makes an empty database and returns its URL. The database goes when the test ends. Until then, only the test and
+// its subtests use its server.
 func Database(t testing.TB) (url string) {
 	t.Helper()
 	need.FullRun(t, "starts PostgreSQL")
-	s, err := shared()
-	if err != nil {
-		t.Fatal(err)
-	}
 
+	s := borrow(t)
 	name, url := s.database(t)
 	t.Cleanup(func() {
 		if err := s.execute(context.Background(), "DROP DATABASE "+name+" WITH (FORCE)"); err != nil {
@@ -69,8 +66,6 @@ func Database(t testing.TB) (url string) {
 	})
 	return url
 }
-
-var shared = sync.OnceValues(open)
 
 // New starts a server for this test alone.
 func New(t testing.TB) *Server {
@@ -108,7 +103,8 @@ func (s *Server) Start(t testing.TB) {
 func (s *Server) database(t testing.TB) (name, address string) {
 	t.Helper()
 	name = fmt.Sprintf("test_%d", s.made.Add(1))
-	if err := s.execute(t.Context(), "CREATE DATABASE "+name); err != nil {
+	// The default strategy writes the whole template to the log, which every replication slot must then read.
+	if err := s.execute(t.Context(), "CREATE DATABASE "+name+" STRATEGY file_copy"); err != nil {
 		t.Fatal(err)
 	}
 	return name, s.url(name)
@@ -137,14 +133,43 @@ func (s *Server) execute(ctx context.Context, sql string) error {
 	return err
 }
 
-// open makes the data of a server and starts it.
-func open() (*Server, error) {
+// template is a server that never starts. The others copy its data, which costs a tenth of what initdb does.
+var template = sync.OnceValues(func() (*Server, error) {
 	bin, err := binaries()
 	if err != nil {
 		return nil, err
 	}
 
-	dir, err := os.MkdirTemp("", "keystone-postgres-")
+	s, err := prepare(bin, os.TempDir())
+	if err != nil {
+		return nil, err
+	}
+	return s, s.initialise()
+})
+
+// open makes the data of a server and starts it.
+func open() (*Server, error) {
+	original, err := template()
+	if err != nil {
+		return nil, err
+	}
+
+	s, err := prepare(original.bin, filepath.Dir(original.dir))
+	if err != nil {
+		return nil, err
+	}
+
+	cp := exec.Command("cp", "-pR", original.data(), s.data())
+	cp.Dir, cp.SysProcAttr = s.dir, s.as
+	if out, err := cp.CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("cp: %w: %s", err, bytes.TrimSpace(out))
+	}
+	return s, s.start()
+}
+
+// prepare makes the empty folder of a server, and starts its watcher.
+func prepare(bin, parent string) (*Server, error) {
+	dir, err := os.MkdirTemp(parent, "keystone-postgres-")
 	if err != nil {
 		return nil, err
 	}
@@ -163,16 +188,9 @@ func open() (*Server, error) {
 	if err == nil {
 		err = s.watch()
 	}
-	if err == nil {
-		err = s.initialise()
-	}
-	if err == nil {
-		err = s.start()
-	}
 	return s, err
 }
 
-// binaries returns the folder of the newest PostgreSQL on this machine.
 // ordinary returns the user as whom root runs the server.
 func ordinary() (*syscall.Credential, error) {
 	var problem error
@@ -275,6 +293,7 @@ func (s *Server) launch(deadline time.Time) error {
 		"listen_addresses=", "unix_socket_directories=" + s.dir, "unix_socket_permissions=0700",
 		"wal_level=logical", "max_wal_senders=10", "max_replication_slots=10", "timezone=UTC",
 		"fsync=off", "full_page_writes=off", // the machine stays up as long as the data is wanted
+		"shared_buffers=16MB", // each checkpoint and each DROP DATABASE goes through all of them
 	} {
 		cmd.Args = append(cmd.Args, "-c", setting)
 	}

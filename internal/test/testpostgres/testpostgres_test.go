@@ -37,6 +37,29 @@ func TestDatabasesAreApart(t *testing.T) {
 	}
 }
 
+func TestOnlyRelatedTestsShareAServer(t *testing.T) {
+	const folder = "SHOW data_directory"
+	var first string
+	t.Run("first", func(inner *testing.T) {
+		first = query(inner, Database(inner), folder)
+		inner.Run("subtest", func(t *testing.T) {
+			if got := query(t, Database(t), folder); got != first {
+				t.Errorf("a subtest is on %s, and its parent on %s", got, first)
+			}
+		})
+
+		t.Run("meanwhile", func(t *testing.T) {
+			if got := query(t, Database(t), folder); got == first {
+				t.Errorf("two tests are on %s at the same time", got)
+			}
+		})
+	})
+
+	if got := query(t, Database(t), folder); got != first {
+		t.Errorf("the next test is on %s, although %s is free", got, first)
+	}
+}
+
 // What was committed is there after a kill and after a clean stop.
 func TestStopKillStart(t *testing.T) {
 	s := New(t)
@@ -65,7 +88,7 @@ func TestStopKillStart(t *testing.T) {
 // A test binary that dies without its clean-up leaves neither a process nor a folder.
 func TestNothingIsLeftBehind(t *testing.T) {
 	if dir := os.Getenv("TESTPOSTGRES_DIE"); dir != "" {
-		s, err := shared()
+		s, err := open()
 		if err != nil {
 			t.Fatal(err)
 		}
