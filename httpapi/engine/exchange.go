@@ -358,23 +358,8 @@ var fixedHeaders = [][2][]byte{
 }
 
 // commonHead returns the headers that all responses of a route share. Copying them at once costs a third as much as
-// setting them one by one. Routes share the result, so the caller must not change it.
+// setting them one by one.
 func commonHead(rt *Route) *fasthttp.ResponseHeader {
-	return commonHeads[headKind{noStore: rt.NoStore, anyOrigin: rt.AnyOrigin}]
-}
-
-// headKind has the properties of a route that decide its common headers.
-type headKind struct{ noStore, anyOrigin bool }
-
-var commonHeads = func() map[headKind]*fasthttp.ResponseHeader {
-	heads := map[headKind]*fasthttp.ResponseHeader{}
-	for _, kind := range []headKind{{false, false}, {false, true}, {true, false}, {true, true}} {
-		heads[kind] = newHead(kind)
-	}
-	return heads
-}()
-
-func newHead(kind headKind) *fasthttp.ResponseHeader {
 	h := new(fasthttp.ResponseHeader)
 	h.SetNoDefaultContentType(true)
 
@@ -382,10 +367,10 @@ func newHead(kind headKind) *fasthttp.ResponseHeader {
 		h.SetCanonical(kv[0], kv[1])
 	}
 
-	if kind.noStore {
+	if rt.NoStore {
 		noStore(h)
 	}
-	if kind.anyOrigin {
+	if rt.AnyOrigin {
 		h.Set(fasthttp.HeaderAccessControlAllowOrigin, "*")
 		h.Set(fasthttp.HeaderAccessControlExposeHeaders, corsAnswerHeaders)
 	}
