@@ -126,7 +126,7 @@ func holdingsOfUser(r *store.Reader, id iam.ID) (h holdings) {
 
 	h.addGrants(r, nil, u.Roles, u.Groups)
 	for _, name := range u.AttributeNames() {
-		h.addIf(true, "the attribute "+name)
+		h.addIf(u.Attributes[name] != iam.WithheldValue, "the attribute "+name)
 	}
 	return h
 }

@@ -43,6 +43,7 @@ func withoutCredentials(rec iam.Imported) iam.Imported {
 func (b *importing) narrowUser(u *iam.User, old iam.User, row ImportedUser, m *userMerge) {
 	wanted := *u
 	*u = b.narrowedUser(old, wanted, row, m.was, &m.rec)
+	b.withholdClaimValues(u, wanted)
 	m.withholdMarks(&old, &wanted, u)
 
 	if iam.Unusable(old.PasswordHash) { // withoutNewCredentials has taken the password out of the row
@@ -57,6 +58,21 @@ func (b *importing) narrowUser(u *iam.User, old iam.User, row ImportedUser, m *u
 	case old.Verified:
 		m.rec.SetMark("Verified", verifiedAddressMark(old.Email))
 	}
+}
+
+// withholdClaimValues keeps a claim's default from replacing the new value of a refused row.
+func (b *importing) withholdClaimValues(u *iam.User, wanted iam.User) {
+	if !iam.AttributesDiffer(u, &wanted) || !b.m.Version.Has(iam.RefusedRowsWithholdValues) {
+		return
+	}
+
+	attributes := u.Attributes
+	for _, c := range iam.TypedClaimsOf(b.tx.ClientsWithAttributeClaims()) {
+		if u.Attributes[c.Attribute] != wanted.Attributes[c.Attribute] {
+			attributes = iam.MergeAttributes(attributes, map[string]string{c.Attribute: iam.WithheldValue})
+		}
+	}
+	u.ChangeProfile(iam.ProfileChange{Attributes: &attributes})
 }
 
 // narrowedUser returns the stored user without the access that wanted lacks. It takes the withheld gains out of rec.

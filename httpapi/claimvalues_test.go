@@ -105,6 +105,9 @@ var attributeEntrances = map[string]attributeEntrance{
 	"file in capitals": {isFile: true, write: func(s claimStage, username, name, value string) answer {
 		return importTable(s, username, strings.ToUpper("attributes."+name), value)
 	}},
+	"file with a space": {isFile: true, write: func(s claimStage, username, name, value string) answer {
+		return importTable(s, username, "attributes. "+name, value)
+	}},
 }
 
 func TestUnreadableValueNeverPassesInSilence(t *testing.T) {
@@ -178,6 +181,7 @@ func TestClaimThatIsNewerThanItsValues(t *testing.T) {
 	s.run([]scenario{
 		{"a stranger learns of no claim", post("/users/register", newcomer), 422, nil, []string{"claim"}},
 		{"one of two is corrected", change(`{"attributes":{"frozen":"yes","limit":"1,000"}}`), 200, nil, nil},
+		{"a name in capitals", change(`{"attributes":{"FROZEN":"yes"}}`), 422, []string{"the claim frozen"}, nil},
 		{"the other holds nothing back", change(`{"is_active":false}`), 200, nil, nil},
 		{"both are corrected", change(`{"attributes":{"frozen":"yes","limit":"1000"}}`), 200, nil, nil},
 	})

@@ -11,6 +11,10 @@ var (
 	noWords  = strings.Fields("false no n f 0 off nein falsch non faux falso não nee onwaar нет ложь")
 )
 
+// WithheldValue stands in for an attribute's value that an import could not take. No number or boolean claim can read
+// it, so the claim has no value. Without the attribute, the claim would have its default.
+const WithheldValue = "withheld"
+
 // ReadYesOrNo reads a word as spreadsheets and databases write it, in any case. The audit log depends on the result, so
 // a new word needs a VersionRule.
 func ReadYesOrNo(text string) (yes, ok bool) {

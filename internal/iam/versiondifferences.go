@@ -25,3 +25,7 @@ const LimitsHoldForPresentMembers VersionRule = 13
 
 // YesAndNoAreAudited means that the audit log shows every word that a boolean claim reads, not only true and false.
 const YesAndNoAreAudited VersionRule = 13
+
+// RefusedRowsWithholdValues means that a refused row leaves WithheldValue in a changed attribute that a number or boolean
+// claim reads.
+const RefusedRowsWithholdValues VersionRule = 13

@@ -192,7 +192,7 @@ func meaningOf(header string, chosen map[string]string) (field string, certainty
 		return field, byChoice
 	}
 	if prefix, name, found := strings.Cut(clean(header), "."); found && strings.EqualFold(prefix, fieldAttributes) {
-		return fieldAttributes + "." + name, byName
+		return fieldAttributes + "." + clean(name), byName
 	}
 
 	m, known := meanings[plainHeader(header)]
