@@ -186,3 +186,17 @@ func TestLogoutEndsEveryKindOfBearerToken(t *testing.T) {
 		}
 	}
 }
+
+func TestAdministratorsTokenForOthersGetsNoEmptySuccess(t *testing.T) {
+	s := newRevocationStage(t)
+	sweeper := s.makeClient(`{"client_id":"sweeper","name":"Sweeper","scopes":["admin:tokens"],"audiences":["https://z.test"]}`)
+	own := s.serviceTokenOf(sweeper)()
+	revoke := func(raw string) call { return postForm("/oauth2/revoke", "token="+raw).as(own) }
+
+	advice := []string{"unauthorized_client", "own audience"}
+	s.run([]scenario{
+		{"another client's token", revoke(s.signIn().AccessToken), 400, advice, nil},
+		{"no token", revoke("nonsense"), 400, advice, nil},
+		{"its own token", revoke(own), 200, nil, nil},
+	})
+}

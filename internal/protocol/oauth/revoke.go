@@ -143,6 +143,9 @@ func (s *Service) Revoke(ctx context.Context, c Caller, raw string, origin fsm.O
 // RevokeIfAdmitted is Revoke under a rate limit. admit is told whether the caller has anything to revoke, and may refuse the request.
 func (s *Service) RevokeIfAdmitted(ctx context.Context, c Caller, raw string, origin fsm.Origin, admit func(revokes bool) error) (uint64, error) {
 	cmd, err := s.revocation(ctx, c, raw, origin)
+	if cmd == nil && err == nil && c.administersWithForeignToken() {
+		err = errMayNotRevoke()
+	}
 	if iam.CodeOf(err) == iam.UnauthorizedClient {
 		return 0, cmp.Or(admit(false), err)
 	}

@@ -30,6 +30,13 @@ func (c Caller) owns(user iam.ID, clientID string) bool {
 	return c.Claims != nil && clientID != "" && clientID == c.Claims.ClientID
 }
 
+// administersWithForeignToken tells whether a service has the scope admin:tokens only in a token for others. It expects
+// to revoke any token, so it never gets an empty success. The refusal is the same for an invalid token, and tells nothing.
+func (c Caller) administersWithForeignToken() bool {
+	isService := c.Claims != nil && c.Claims.Type == token.TypeService
+	return isService && c.Foreign && iam.Grants(c.Claims.Scope, iam.ScopeAdminTokens)
+}
+
 // isAPIOf tells whether the caller is an API that receives this access token.
 func (s *Service) isAPIOf(c Caller, t *token.Claims) bool {
 	api, _ := s.MayIntrospect(c)
@@ -82,7 +89,8 @@ func (s *Service) refuseIfSessionIsSeen(c Caller, session iam.Session) error {
 }
 
 func errMayNotRevoke() error {
-	return iam.Errorf(iam.UnauthorizedClient, "The token is still active, because it was issued to another client. "+
-		"Revoke it as that client, or authenticate with a bearer token that belongs to the same user or has the scope %s.",
+	return iam.Errorf(iam.UnauthorizedClient, "The token was not revoked, because it was not issued to your client. "+
+		"Revoke it as its own client, or authenticate with a bearer token of the same user. "+
+		"A bearer token with the scope %s also works, if it has Keystone's own audience.",
 		iam.ScopeAdminTokens)
 }
