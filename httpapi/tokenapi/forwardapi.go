@@ -39,6 +39,7 @@ func (q *proxyCheck) isOpenAt(api *iam.Client) bool {
 func (q *proxyCheck) describeCall() gateway.Request {
 	call := gateway.Request{
 		HasOverride:         q.overridesPath || q.overridesMethod,
+		SharesServer:        q.sharesServer(),
 		PlaceholdersAreText: !q.askedAt.readsPlaceholders(),
 	}
 	if mode, _ := q.mode(); mode != hosted.ProxyModeUnknown {

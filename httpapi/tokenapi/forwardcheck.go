@@ -99,13 +99,15 @@ func (q *proxyCheck) checkPath(app *iam.Client, held []string) error {
 	visit := gateway.Visit{
 		URI:          q.uri,
 		HasOverride:  q.overridesPath,
-		SharesServer: string(q.query.Peek("server")) == "shared",
+		SharesServer: q.sharesServer(),
 	}
 	if q.appended != nil {
 		visit.URI = q.appended.URI
 	}
 	return visit.Check()
 }
+
+func (q *proxyCheck) sharesServer() bool { return string(q.query.Peek("server")) == "shared" }
 
 // headerKiB returns the room that the proxy has for each identity header.
 func (q *proxyCheck) headerKiB() (int, error) {

@@ -94,6 +94,8 @@ func CheckNewPaths(version CommandVersion, old, next *Client) error {
 		case route.HasOtherPlaceholder():
 			return Invalid("routes", "has %q, whose placeholder would match nothing. "+
 				"A placeholder must be a whole segment, written as {id} or :id", route)
+		case strings.HasSuffix(route.Path, "$"):
+			return Invalid("routes", "has %q, which would match nothing. A path is no regular expression, so remove the $", route)
 		case route.HasPlaceholder() && !version.Has(RoutesHavePlaceholders):
 			return Invalid("routes", "can have placeholders only after all nodes have been upgraded")
 		case twin >= 0:

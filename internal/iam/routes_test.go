@@ -71,6 +71,9 @@ func TestSpellingsOfPlaceholders(t *testing.T) {
 	if got := check(now, &Client{}, "GET /a/{id}=one", "GET /a/:name=two"); !strings.Contains(got, "has both") {
 		t.Errorf("one path with two names: %s", got)
 	}
+	if got := check(now, &Client{}, "GET /admin$"); !strings.Contains(got, "no regular expression") {
+		t.Errorf("the end of a regular expression: %s", got)
+	}
 	if got := check(now-1, &Client{}, "GET /a/{id}"); !strings.Contains(got, "upgraded") {
 		t.Errorf("before the switch: %s", got)
 	}

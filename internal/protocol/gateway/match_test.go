@@ -62,10 +62,13 @@ func TestWhichRouteReplacesWhich(t *testing.T) {
 		{"GET /a.php/users=a|GET /b.php/users=b", "GET /a.php/users", "a"},
 		{"GET /api=read|GET /api/admin=admin", "GET /api/index.php/orders", "read"},
 		{"GET /api=read|GET /api/admin=admin", "GET /api/public/index.php/admin", "admin read"},
+		{"GET /domains=read|GET /users=admin", "GET /domains/example.pl/users", "read"},
+		{"GET /=root|GET /users=admin", "GET /service.svc/users", "admin root"},
 
 		// One route must match in all readings.
 		{"GET /o/{id}=one", "GET /o/a%2Fb", "one"},
 		{"GET /o/{id}=one", "GET /o/main.py", "one"},
+		{"GET /o/{id}=one", "GET /o/db.default.svc", "one"},
 		{"GET /o/{id}/x=one", "GET /o/www.phpbb.com/x", "one"},
 		{"GET /o/{id}=one", "GET /o/", "no_route"},
 		{"GET /o/{id}=one", "GET /o/;x", "ambiguous_path"},
@@ -92,13 +95,25 @@ func TestPlaceholdersAreTextBeforeTheSwitch(t *testing.T) {
 }
 
 func TestOpenPathReplacesOnlyWiderRoutes(t *testing.T) {
-	api := apiWith("* /=root", "* /{page}=page", "* /{tenant}/audit=audit", "* /admin=admin")
+	api := apiWith("* /=root", "* /{page}=page", "* /{tenant}/audit=audit", "* /admin=admin",
+		"* /{owner}/{repository}=repository", "* /docs/drafts/{id}=draft")
 	for uri, want := range map[string]bool{
+		"/docs/drafts": true, "/docs/drafts/7": false,
 		"/health": true, "/docs/a": true, "/docs/20%25cashback": true, "/docs/index.php/a": true,
 		"/docs/audit": false, "/docs/AUDIT.csv": false, "/docs/public/index.php/admin": false,
 	} {
 		if request("GET "+uri).IsOpen(api) != want {
 			t.Errorf("%s is open: %t", uri, !want)
+		}
+	}
+}
+
+func TestTwoSlashesStayOutOfASharedServer(t *testing.T) {
+	for sharesServer, want := range map[bool]string{false: "", true: "ambiguous_path"} {
+		r := request("GET //quotes/trades")
+		r.SharesServer = sharesServer
+		if got := outcome(apiWith(), r); got != want {
+			t.Errorf("the server is shared: %t: %q, want %q", sharesServer, got, want)
 		}
 	}
 }

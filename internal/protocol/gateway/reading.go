@@ -20,7 +20,7 @@ type readings struct {
 	pieces   [maxPieces][]byte
 	count    int
 	optional positions // some server drops the piece, or reads it as a part of the piece before
-	scripts  positions // the piece may name a script, which some servers drop together with the folders before it
+	scripts  positions // the piece names a script, which some servers drop together with the folders before it
 
 	// The segments are those of the path as it was sent.
 	sent     []byte
@@ -60,10 +60,10 @@ func readPath(path []byte) (r readings, fits bool) {
 			if len(name) > 0 && !isSurelyScript(name) {
 				r.hollow &^= 1 << segment
 			}
-			if isScript {
+			if isSurelyScript(name) || len(tail) > 0 {
 				r.scripts |= 1 << r.count
 			}
-			if !isFirst || len(name) == 0 {
+			if !isFirst || len(name) == 0 || isScript {
 				r.optional |= 1 << r.count
 			}
 
@@ -113,8 +113,11 @@ func scriptEnding(name []byte) string {
 	return ""
 }
 
-// isSurelyScript leaves out endings of two letters, because ada@example.pl and main.py are ordinary IDs.
-func isSurelyScript(name []byte) bool { return len(scriptEnding(name)) > 2 }
+// isSurelyScript leaves out the endings of ordinary IDs, such as ada@example.pl, main.py and db.default.svc.
+func isSurelyScript(name []byte) bool {
+	ending := scriptEnding(name)
+	return len(ending) > 2 && ending != "svc"
+}
 
 // findScript also returns the text after a PHP script's name, because Symfony reads /index.phpadmin as /admin.
 func findScript(name []byte) (isScript bool, tail []byte) {

@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -13,6 +14,8 @@ type Request struct {
 	Method, URI []byte
 	// HasOverride says that a header could make the API's server use another method or path.
 	HasOverride bool
+	// SharesServer says that the API's server also runs another API, at another path.
+	SharesServer bool
 	// PlaceholdersAreText is set until the cluster has iam.RoutesHavePlaceholders.
 	PlaceholdersAreText bool
 }
@@ -45,8 +48,21 @@ func (r Request) replacesRoutes(open string, path []byte, routes []iam.Route) bo
 
 	var onStack [8]*iam.Route
 	m, fits := r.matcher(path)
-	remains := func(route *iam.Route) bool { return !isWithin(open, route.Path) }
+	remains := func(route *iam.Route) bool { return !openPathReplaces(open, route.Path) }
 	return fits && !slices.ContainsFunc(m.appendPossible(onStack[:0], routes), remains)
+}
+
+// openPathReplaces also lets /docs/ replace /{owner}/{repository}, which names nothing in that folder.
+func openPathReplaces(open, route string) bool {
+	if isWithin(route, open) {
+		return isWithin(open, route)
+	}
+
+	for last := strings.LastIndexByte(route, '/'); last >= 0 && iam.IsPlaceholder(route[last+1:]); {
+		route = route[:last]
+		last = strings.LastIndexByte(route, '/')
+	}
+	return isWithin(open, route)
 }
 
 func (r Request) matcher(path []byte) (m matcher, fits bool) {
@@ -84,7 +100,7 @@ func (r Request) appendRoutes(needed []*iam.Route, routes []iam.Route) ([]*iam.R
 	}
 
 	switch {
-	case len(routes) == 0:
+	case len(routes) == 0 && (!r.SharesServer || !hasPrefix(path, "//")):
 		return nil, nil
 	case len(r.Method) == 0 || len(path) == 0:
 		return nil, refuse("incomplete_check", "The API has routes, so its gateway must send the parameter mode and "+

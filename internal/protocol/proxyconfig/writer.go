@@ -56,7 +56,7 @@ func (w *writer) setSite(s *site) {
 	if s.OwnTokens {
 		options += "&tokens=ignore"
 	}
-	if s.BesideAPI && !s.API {
+	if s.BesideAPI {
 		options += "&server=shared"
 	}
 	w.set("options", options)

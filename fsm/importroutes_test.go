@@ -1,0 +1,22 @@
+package fsm
+
+import (
+	"testing"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+func TestImportRefusesARouteThatWouldGuardNothing(t *testing.T) {
+	for route, refusals := range map[string]int{"GET /orders/:id/pdf": 0, "GET /orders/:id.pdf": 1} {
+		orders := program(7, "orders")
+		orders.Scopes = nil
+		orders.Protocol = iam.ProtocolAPI
+		orders.Audiences = []string{"https://orders.example"}
+		orders.Routes = iam.ParseRoutes([]string{route})
+
+		outcome, out := importInto(peopled(t)).bring(ImportBatch{Clients: []ImportedClient{{Client: orders}}})
+		if int(out.Refused) != refusals {
+			t.Errorf("%s: %s", route, outcome)
+		}
+	}
+}
