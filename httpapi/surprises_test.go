@@ -375,3 +375,19 @@ func TestCountsLeaveOutEndedMemberships(t *testing.T) {
 			decoded[api.Role](t, s.do(s.operator, fetch("/admin/roles/seller"))).UserCount == 1
 	})
 }
+
+func TestPreviewWithoutReadingUsersOnlyCountsKeys(t *testing.T) {
+	s := newStack(t)
+	s.makeClient(`{"client_id":"trades","name":"Trades","protocol":"api","audiences":["https://trades.test"]}`)
+	s.operate(post("/admin/users/alice/api-keys", `{"name":"Bot","application":"trades"}`))
+
+	pipeline := s.limited("pipeline", "admin:clients")
+	preview := func(fields string) call { return post("/admin/access/preview", "{"+fields+"}").as(pipeline) }
+
+	const narrowing = `"kind":"client","name":"trades","change":{"allowed_roles":["admin"]}`
+	s.run([]scenario{
+		{"the keys", preview(narrowing + `,"sites_only":true`), 200, []string{`"api_keys":1`}, []string{"Alice", "trades"}},
+		{"more", preview(narrowing), 403, []string{"read:users"}, nil},
+		{"a person", preview(`"kind":"user","name":"alice","delete":true,"sites_only":true`), 403, []string{"read:users"}, nil},
+	})
+}

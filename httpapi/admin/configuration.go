@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/apply"
+	"github.com/keystone-auth/keystone/internal/manage/loss"
 )
 
 // appliesAtOnce limits concurrent applies and previews, because each keeps a fork of the state in memory.
@@ -66,6 +67,7 @@ func (a *API) configurationRoutes() []engine.Route {
 			Path:           "/access/preview",
 			Handle:         engine.Handle(limitConcurrency(running, a.previewAccess)),
 			Permission:     iam.ScopeReadUsers,
+			OrLessWith:     loss.ScopesThatCountKeys,
 			ChangesNothing: true,
 			Body:           engine.BodyJSON,
 			Timeout:        engine.ImportTimeout,
@@ -74,8 +76,9 @@ func (a *API) configurationRoutes() []engine.Route {
 				Summary: "Count the people who would lose access after a change",
 				ID:      "previewAccess",
 				Success: "The access that people would lose. Nothing was changed.",
-				Text:    "The preview needs the same permissions as the change itself. If the change would be refused, the preview is refused too.",
-				Fails:   []iam.Code{iam.ValidationError, iam.Forbidden, iam.NotFound, iam.Conflict, iam.TemporarilyUnavailable},
+				Text: "The preview needs the same permissions as the change itself. If the change would be refused, the preview is refused too. " +
+					"Without `read:users`, only a preview with `sites_only` works, and it only counts API keys and device passwords.",
+				Fails: []iam.Code{iam.ValidationError, iam.Forbidden, iam.NotFound, iam.Conflict, iam.TemporarilyUnavailable},
 				Bodies: []engine.Sample{{
 					Name:    "settings",
 					Summary: "Preview the effect of turning off personal API keys",
@@ -106,7 +109,12 @@ func (a *API) previewAccess(ctx context.Context, x *engine.Exchange, r api.Acces
 	if !slices.ContainsFunc(changes, x.Caller.Permissions().Grants) { // refuse early, before the state is copied
 		return api.AccessLoss{}, iam.Errorf(iam.Forbidden, "Your token has no scope for making changes. To preview a change, use a token that is allowed to make it.")
 	}
-	return apply.Preview(ctx, a.Resources, a.Accounts, apply.Caller{Origin: x.Origin(), By: x.Caller.Permissions()}, r)
+
+	caller := apply.Caller{Origin: x.Origin(), By: x.Caller.Permissions()}
+	if !caller.By.Grants(iam.ScopeReadUsers) {
+		return apply.PreviewKeys(ctx, a.Resources, a.Accounts, caller, r)
+	}
+	return apply.Preview(ctx, a.Resources, a.Accounts, caller, r)
 }
 
 func (a *API) dumpConfiguration(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Configuration, error) {

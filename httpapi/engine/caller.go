@@ -210,6 +210,9 @@ func (x *Exchange) permit() error {
 
 	asHelpDesk := x.Route.helpDesk && x.Caller.Permissions().ActsAsHelpDesk()
 	if want := x.Route.Permission; want != "" && !asHelpDesk && !x.Caller.Grants(want) {
+		if slices.ContainsFunc(x.Route.OrLessWith, x.Caller.Grants) {
+			return nil
+		}
 		if manages, err := x.callsAsManager(); manages || err != nil {
 			return err
 		}

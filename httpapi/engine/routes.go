@@ -35,6 +35,8 @@ type Route struct {
 	// AfterDeadline also accepts the token that a fed administrator gets after the site's feed has expired.
 	AfterDeadline bool
 	Permission    string // the scope that the caller must hold, if any
+	// OrLessWith are scopes that are accepted in place of Permission. The handler must then tell the caller less.
+	OrLessWith []string
 	// Action is what the route does to a person, a client or a group. It gives the route its Permission, and access.MayActFor
 	// decides about the target. Other routes have none.
 	Action access.Action

@@ -143,6 +143,28 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 	return total, err
 }
 
+// PreviewKeys is Preview for a caller who may not read users. It tells only what a script needs in order to stop.
+func PreviewKeys(
+	ctx context.Context, s *resource.Service, people *accounts.Service, caller Caller, r api.AccessPreviewRequest,
+) (api.AccessLoss, error) {
+	if !r.SitesOnly || r.Kind == kindUser || r.Kind == kindMembers {
+		return api.AccessLoss{}, iam.Errorf(iam.InsufficientScope, "The token does not have the scope %s.",
+			iam.ScopeReadUsers).Breaks(iam.RuleEndpointScope)
+	}
+
+	all, err := Preview(ctx, s, people, caller, r)
+	return api.AccessLoss{
+		People:                   all.People,
+		Applications:             map[string]int{},
+		Providers:                map[string]int{},
+		APIKeys:                  all.APIKeys,
+		SuspendedAPIKeys:         all.SuspendedAPIKeys,
+		DevicePasswords:          all.DevicePasswords,
+		SuspendedDevicePasswords: all.SuspendedDevicePasswords,
+		Partial:                  all.Partial,
+	}, err
+}
+
 // hasSitesOrKeys tells whether a change can do harm that undoing it does not repair. Device passwords are keys too.
 func hasSitesOrKeys(s *resource.Service) bool {
 	has := true // if the state is unreadable, the preview says so

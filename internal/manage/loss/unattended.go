@@ -4,20 +4,25 @@ import (
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // This file decides when a change must wait for a person. The command line and a node's own file both ask it.
 
-// ReasonToStop says why a change that nobody watches must not be made, or returns "". The reason is that several
-// people are affected, and that API keys or device passwords would end for good.
+// ScopesThatCountKeys can end people's keys by changing a rule. So they may count those keys, even without read:users.
+var ScopesThatCountKeys = []string{iam.ScopeWriteClients, iam.ScopeWriteRoles, iam.ScopeAdminCluster}
+
+// ReasonToStop says why a change that nobody watches must not be made, or returns "". The reason is that API keys or
+// device passwords would end for good, and that the change affects several people or several API keys.
 func ReasonToStop(l api.AccessLoss) string {
+	keys := l.APIKeys - l.SuspendedAPIKeys
 	destroyed := EndedCredentials(api.AccessLoss{
-		APIKeys:         l.APIKeys - l.SuspendedAPIKeys,
+		APIKeys:         keys,
 		DevicePasswords: l.DevicePasswords - l.SuspendedDevicePasswords,
 	})
 
 	switch {
-	case destroyed != "" && l.People > 1:
+	case keys > 1, destroyed != "" && l.People > 1:
 		return "the change would revoke " + destroyed + " for good"
 	case l.Partial:
 		return "there are too many people to check whether the change would revoke API keys or device passwords"

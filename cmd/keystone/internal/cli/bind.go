@@ -161,6 +161,9 @@ func SetsField(set *pflag.FlagSet, field string, flags ...string) {
 	}
 }
 
+// IsForField tells whether a flag sets a field of the request, unlike --url or --json.
+func IsForField(flag *pflag.Flag) bool { return flag.Annotations[fieldAnnotation] != nil }
+
 // SetsSameField declares that a flag changes the field to which another flag is bound.
 func SetsSameField(set *pflag.FlagSet, bound, flag string) {
 	SetsField(set, set.Lookup(bound).Annotations[fieldAnnotation][0], flag)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	losses "github.com/keystone-auth/keystone/internal/manage/loss"
 )
 
@@ -78,8 +79,13 @@ func statusOfRefusal(err error) int {
 // disabling matches a request that disables a client, a provider or all personal keys.
 var disabling = regexp.MustCompile(`"(is_active|enabled)":false|"KEYSTONE_PERSONAL_API_KEYS":"false"`)
 
+// asksToRevoke tells whether a command's purpose is to take access away. A removal excuses no other flag beside it.
 func asksToRevoke(cmd *cobra.Command, body []byte) bool {
-	removes := false
-	cmd.Flags().Visit(func(f *pflag.Flag) { removes = removes || strings.HasPrefix(f.Name, "remove-") })
-	return removes || disabling.Match(body)
+	var removes, changesMore bool
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		isRemoval := strings.HasPrefix(f.Name, "remove-")
+		removes = removes || isRemoval
+		changesMore = changesMore || (!isRemoval && cli.IsForField(f))
+	})
+	return (removes && !changesMore) || disabling.Match(body)
 }

@@ -144,11 +144,20 @@ func previewAtSites(ctx context.Context, c *client.Client, method, path string, 
 	if r.Kind == "user" {
 		maps.DeleteFunc(r.Change, func(field string, _ any) bool { return !slices.Contains(userFieldsAtSites, field) })
 	}
-	if err != nil || !known || (!r.Delete && len(r.Change) == 0) || cli.LacksScope(ctx, iam.ScopeReadUsers) {
+	if err != nil || !known || (!r.Delete && len(r.Change) == 0) {
 		return none, err
 	}
 
 	r.SitesOnly = !evenWithoutSites
+	if cli.LacksScope(ctx, iam.ScopeReadUsers) { // such a token learns only which keys a change of rules would end
+		mayChangeRules := slices.ContainsFunc(losses.ScopesThatCountKeys, func(scope string) bool {
+			return !cli.LacksScope(ctx, scope)
+		})
+		if !mayChangeRules || r.Kind == "user" || r.Kind == "members" {
+			return none, nil
+		}
+		r.SitesOnly = true
+	}
 	return c.PreviewAccess(ctx, r)
 }
 
