@@ -41,7 +41,7 @@ func TestOnlyANewLimitLooksAtPresentMembers(t *testing.T) {
 		m := base.copy(t)
 		if c.command != "" {
 			refusal := m.refuse(changedGroup(m, c.group, c.change), iam.ValidationError)
-			if !strings.HasSuffix(refusal.Fields[0].Message, "keystone group limit-members "+c.command) {
+			if !strings.Contains(refusal.Fields[0].Message, `"keystone group limit-members `+c.command+`"`) {
 				t.Errorf("%s: %+v", name, refusal.Fields)
 			}
 			m.do(&ChangeMembers{Group: team, Add: []iam.ID{member}, Until: m.now.Add(time.Hour)})

@@ -84,8 +84,8 @@ func CheckMembersEndInTime(m Moment, old, next iam.Group) error {
 	for _, id := range GroupsWithin(m.State, []iam.ID{next.ID}) {
 		for range limit.MembersBeyond(m, id) {
 			return iam.Invalid(field, "can't have this value yet, because the group %q would limit memberships to %s, "+
-				"and people in %q have no end or a later one. Give them an end first: "+
-				"keystone group limit-members %s --for %s",
+				"and people in %q have no end or a later one. "+
+				`To give them an end, run "keystone group limit-members %s --for %s" first`,
 				limit.setBy, iam.SecondsText(limit.Seconds), next.Name, commandArgument(old), limit.flagValue(),
 			).Breaks(iam.RuleMaxMembership)
 		}
