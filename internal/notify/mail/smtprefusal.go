@@ -43,6 +43,8 @@ var (
 	enhancedStatus = regexp.MustCompile(`^[45]\.\d{1,3}\.\d{1,3}\b`)
 	// wordsAboutClient outweigh those of an emailReason, as in "Sender address rejected: User unknown".
 	wordsAboutClient = regexp.MustCompile(`(?i)\b(relay|auth|sender)`)
+	// greylisting matches Postgrey's status for a busy mailbox, and the word by which other servers explain theirs.
+	greylisting = regexp.MustCompile(`(?i)^4\.2\.0\b|\bgr[ae]y-?list`)
 	// quotedAddress is no word of the server's, although it may be author@ or mailbox@.
 	quotedAddress = regexp.MustCompile(`[^\s<\[]*@\S*`)
 )
@@ -79,8 +81,8 @@ func (r stepRefusal) isAboutEmail() bool {
 	saysSo := reason.words.MatchString(words) && !wordsAboutClient.MatchString(words)
 
 	_, status, _ := strings.Cut(r.status(), ".")
-	isMailboxBusy := r.step == stepRecipient && r.status() == "4.2.0" // as with greylisting
-	return saysSo || isMailboxBusy || slices.Contains(reason.statuses, status)
+	isGreylisted := r.step == stepRecipient && r.reply.Code < 500 && greylisting.MatchString(words)
+	return saysSo || isGreylisted || slices.Contains(reason.statuses, status)
 }
 
 func (r stepRefusal) isFinal() bool { return r.reply.Code >= 500 && r.isAboutEmail() }

@@ -62,6 +62,7 @@ func TestOnlyARefusedRecipientOrEmailIsFinal(t *testing.T) {
 
 		{"RCPT", "450 4.2.0 <alice@example.org>: come back later", putOff},
 		{"RCPT", "450 4.1.2 <alice@example.org>: Recipient address rejected: Domain not found", putOff},
+		{"RCPT", "451 4.7.1 Greylisting in action, please come back later", putOff},
 		{"RCPT", "452 4.2.2 over quota", putOff},
 
 		{"RCPT", "550 5.4.1 Recipient address rejected: Access denied. AS(201806281) [mx.example.org]", givenUp},
