@@ -34,7 +34,6 @@ import (
 // TestMain lets the heap grow further between collections, because each of them goes through the whole parsed OpenAPI document.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
-	debug.SetMemoryLimit(1 << 30) // fasthttp keeps each stopped server in memory for ten seconds
 	m.Run()
 }
 
@@ -225,6 +224,7 @@ func (s *stack) do(client *http.Client, c call) answer {
 	s.t.Helper()
 	req, a := s.send(client, c)
 	record(s.t, client == s.operator, c, req, a)
+	s.node.AwaitChores()
 	return a
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/notify/mail"
 	"github.com/keystone-auth/keystone/internal/state/settings"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -35,7 +36,8 @@ type Node struct {
 	Log    *Log
 	Server *engine.Server
 
-	t testing.TB
+	t      testing.TB
+	mailer *mail.Mailer
 
 	publicAddress   func() string
 	operatorAddress func() string
@@ -72,6 +74,7 @@ func NewWith(t testing.TB, o Options) *Node {
 	n.atEnd(func() { n.stop(services) })
 	n.must(services.Duties().Round(t.Context()))
 
+	n.mailer = parts.Login.Mailer
 	parts.Cluster = n.Log
 	if o.API != nil {
 		o.API(&parts)
@@ -120,6 +123,13 @@ func (n *Node) stop(services *node.Services) {
 
 // Store returns the node's state, for reading.
 func (n *Node) Store() *store.Store { return n.Server.Store }
+
+// AwaitChores waits for the work that earlier requests have left to the background, such as storing a lockout.
+func (n *Node) AwaitChores() {
+	done := make(chan struct{})
+	n.mailer.Soon(func(context.Context) { close(done) })
+	<-done
+}
 
 // URL returns the address of the node's API.
 func (n *Node) URL() string { return n.publicAddress() }
