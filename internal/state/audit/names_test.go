@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/state/audit"
@@ -113,6 +115,28 @@ func TestNameOfAWebhookHasNoSecret(t *testing.T) {
 	}
 }
 
+// applyAsVersion11 applies a command as the log of release 0.11.0 has it. Today's entries ask for a later version.
+func applyAsVersion11(t *testing.T, s *teststate.State, cmd fsm.Command) {
+	t.Helper()
+	entry, err := fsm.Encode(fsm.Origin{Actor: "test"}, s.Now(), cmd)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var envelope map[int]any
+	if err := store.Decode(entry, &envelope); err != nil {
+		t.Fatal(err)
+	}
+
+	const minVersion = 3
+	envelope[minVersion] = 11
+
+	old := raft.Log{Index: s.FSM.Applied() + 1, Term: 1, Type: raft.LogCommand, Data: store.Encode(envelope)}
+	if refusal := s.FSM.Apply(&old).(fsm.Response).Refusal; refusal != nil {
+		t.Fatalf("%T: %v", cmd, refusal)
+	}
+}
+
 func TestHistoryOfAClientThatAnEarlierReleaseDeleted(t *testing.T) {
 	s := teststate.New(t)
 	setVersion := func(version uint64) {
@@ -128,12 +152,12 @@ func TestHistoryOfAClientThatAnEarlierReleaseDeleted(t *testing.T) {
 			c.RedirectURIs, c.BackchannelURI = []string{"https://wiki.example/in"}, "https://wiki.example/out"
 		}
 
-		s.Must(t, &fsm.CreateClient{Client: c})
-		s.Must(t, &fsm.RotateSecret{ID: c.ID, Digest: []byte(strings.Repeat(name, 8))})
+		applyAsVersion11(t, s, &fsm.CreateClient{Client: c})
+		applyAsVersion11(t, s, &fsm.RotateSecret{ID: c.ID, Digest: []byte(strings.Repeat(name, 8))})
 		if s.Advance(1); name != "wiki" {
-			s.Must(t, &fsm.LockDownClient{ID: c.ID})
+			applyAsVersion11(t, s, &fsm.LockDownClient{ID: c.ID})
 		}
-		s.Must(t, &fsm.DeleteClient{ID: c.ID})
+		applyAsVersion11(t, s, &fsm.DeleteClient{ID: c.ID})
 	}
 	setVersion(fsm.Version())
 
