@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  build-tags: [artifacts, containers, machine]
+  build-tags: [artifacts, clusters, containers, machine, system]
   timeout: 90m
 
 linters:

@@ -32,51 +32,16 @@ PURE_LIBRARIES := $(addprefix crypto/internal/fips140/,bigmod edwards25519/... m
 # Exported for the tests that build the program with the race detector.
 export RACE_FLAGS := -race $(PURE_LIBRARIES:%=-gcflags=%=-race=false)
 
-GO_TEST   := go test -vet=off
-SUITES    := internal/test/suites.sh
+# A test's tier is the build tag of its file: none, clusters or system. internal/test/README.md explains them.
+GO_TEST   := go test -vet=off -tags clusters,system
+TIER      := internal/test/tier.sh
 IN_MEMORY := TMPDIR="$$(internal/test/need/tmpdir.sh)"
 # Under `make check`, gotestsum records the result and the time of each test in the folder TEST_LOGS.
 RECORD     = go tool -modfile=tools.mod gotestsum --format standard-quiet --hide-summary skipped --jsonfile "$(TEST_LOGS)/$@-$$$$.json" --
 STAGE_TEST = $(if $(TEST_LOGS),$(RECORD),go test) -vet=off
-RACE_TEST  = CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS)
-# The packages that wait most go first, beside the others. The other slow ones follow, so that none is left to run alone at the end.
-SUITE     := ./cmd/keystone ./internal/test/compat ./internal/test/procedures ./internal/test/testcluster/... ./internal/test/crash ./fsm \
-	./cluster ./importer/... ./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi \
-	./internal/test/hosts ./internal/test/accessmodel ./internal/lease ./...
-# The tests of these packages compute a lot, one step after the other: models, parsers and checks of the source. The race detector
-# would make them five times slower, so only `make torture` uses it for them. The cluster tests run the same server code with it.
-SEQUENTIAL := ./fsm ./internal/test/accessmodel ./internal/test/archtest ./internal/test/simulation ./internal/manage/importfile ./internal/ops/docsite ./internal/wire/saml ./deploy
-# The same holds for these tests, which work through long tables and scripts. The other tests of their packages use the race detector.
-TABLE_TESTS := '^Test(EveryWayIn|EveryWayInFollowsTheDirectory|DirectoryEndsEveryWayIn|TakingAccessAway|PowerOverOthers|Script)$$'
-# These tests compare Keystone's own work with a password hash. The race detector would slow only one side: see PURE_LIBRARIES.
-COST_TESTS := '^Test(AnonymousRequestsAreCheap|TimesDoNotTellOfFactors)$$'
-CONCURRENT  = $(filter-out $(shell go list -e $(SEQUENTIAL)),$(shell go list -e $(SUITE)))
-# These run whole clusters in one process. Under the race detector each package needs a processor, or its nodes lose their leases.
-IN_ONE_PROCESS = $(shell go list -e ./internal/test/testcluster/...)
-# `make test` leaves these folders of internal/test out. In all other packages, need.FullRun skips the slow tests.
-SLOW_SUITES := accessmodel backups compat corruption crash history hosts ldap procedures proxies simulation sites tokens \
-	$(addprefix testcluster/,admission browsers operation services)
-# These packages have only slow tests or benchmarks, so `make test` would link them in vain.
-ONLY_SLOW   := $(SLOW_SUITES:%=internal/test/%) $(addprefix bench/,callers compact failover ldap radius shift tokens) \
-	internal/manage/apply internal/node/compaction internal/state/vault
-# The tests of these packages link most of the program, which takes much longer than running them.
-SLOW_TO_LINK := $(filter-out %/cli,$(wildcard cmd/keystone/internal/*)) importer $(addprefix importer/,draft export schema source verify) \
-	$(addprefix internal/,manage/accessreport node node/applyfile node/localtime ops/safekeeping test/testcluster)
-NOT_QUICK   := $(ONLY_SLOW) $(SLOW_TO_LINK)
-QUICK        = $(filter-out $(addprefix %/,$(NOT_QUICK)),$(shell go list -e ./fsm ./httpapi ./...))
-ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
-# These suites kill, damage or measure whole systems of real processes for minutes, so only `make check-release` runs them.
-SYSTEM      := $(addprefix ./internal/test/,procedures sites history hosts simulation) ./importer/follow ./bench/...
-# It also runs these suites and tests, which take minutes with clusters, proxies, browsers or databases, or repeat all recorded imports.
-INTEGRATION := $(addprefix ./internal/test/,testcluster/operation proxies testcluster/browsers backups testcluster/services tokens ldap) \
-	./importer ./importer/draft
-INTEGRATION_TESTS := '^Test(Story|MoveFromTheOldService|FastAPIOwnerMovesAndGoesBack|RecordedImportsChangeNobodyAgain)$$'
-NOT_IN_CI    = $(shell go list $(SYSTEM) $(INTEGRATION) $(filter ./internal/test/%,$(ON_DISK)))
-WITH_SLOW    = $(shell go list $$($(SUITES) slow ./... || echo ./failed) ./internal/lease $(NOT_QUICK:%=./%))
-SLOW         = $(filter-out $(NOT_IN_CI),$(filter $(WITH_SLOW),$(shell go list $(SUITE))))
-# In `make test-race`, the race detector watches the quick tests of the concurrent packages that requests pass through.
-REQUEST_PATH := $(patsubst %,./%/...,client cluster store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
-RACE_QUICK   = $(filter-out $(shell go list ./httpapi $(SEQUENTIAL)),$(filter $(shell go list $(REQUEST_PATH)),$(shell go list $$($(SUITES) concurrent))))
+WITH_TESTS = $(shell go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
+# The folders that requests pass through, which the race detector watches in CI.
+REQUEST_PATH := $(patsubst %,./%/...,client store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
 
 .DEFAULT_GOAL := help
 
@@ -90,14 +55,12 @@ build: need-go ## Build the static binary bin/keystone
 	go build -ldflags '$(LDFLAGS)' -o bin/keystone ./cmd/keystone
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
-test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
-test test-all test-slow test-integration test-system test-disk test-long lint: export GOGC ?= 300
-test: need-go ## Run the quick tests, which need only Go; one package with ONLY=./store
+test test-all test-clusters: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
+test test-all test-clusters test-system lint: export GOGC ?= 300
+test: need-go ## Run the first tier of tests, which needs only Go; one package with ONLY=./store
 	@echo "Compiling the tests. The first results can take a few minutes."
-	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(or $(ONLY),$(QUICK)) $(ARGS)
-	@echo "Left out: slow tests, such as those with a cluster or a database, most tests of commands, and these suites in internal/test:"
-	@echo "  $(SLOW_SUITES)"
-	@echo "make test-all runs them too."
+	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(or $(ONLY),$(WITH_TESTS)) $(ARGS)
+	@echo "These were the tests of rules. make test-all also runs those with clusters, databases and other programs."
 
 lint: need-go ## Run the linters, which also check the formatting
 	$(LINT) run ./...
@@ -141,10 +104,19 @@ manifests: ## Write deploy/kubernetes from the chart
 	helm template keystone deploy/helm/keystone > deploy/kubernetes/keystone.yaml
 
 ##@ Stages of make check
-.PHONY: test-slow check-types check-deploy check-login check-first-week check-sdks
+.PHONY: test-rules test-clusters test-race check-types check-deploy check-login check-first-week check-sdks
 
-test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of check-release
-	@passed=$$($(SUITES) passed "$(TEST_LOGS)") && $(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m -skip "$$passed|"$(INTEGRATION_TESTS) $(SLOW)
+# In a user namespace, root gets another ID and loses its capabilities, but keeps its build cache.
+WITHOUT_ROOT = $(if $(filter 0,$(shell id -u)),unshare --map-user=nobody --map-group=nogroup)
+test-rules: ## Run make test as an ordinary user, with the long models that it skips
+	@$(WITHOUT_ROOT) $(MAKE) --no-print-directory test ARGS='-count=1 -short=false -timeout 30m'
+
+test-clusters: need-tools ## Run the second tier: real nodes, PostgreSQL, proxies and earlier releases
+	@$(IN_MEMORY) $(STAGE_TEST) -tags clusters -p $(PACKAGES) -timeout 60m $$($(TIER) clusters)
+
+test-race: need-cc ## Run the quick tests of the request path, and all tests of cluster, with the race detector
+	@CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS) -p $(PACKAGES) -timeout 30m -short $(REQUEST_PATH)
+	@CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS) -tags clusters -timeout 30m ./cluster
 
 check-types: api-types ## Check the console against the types of today's API, and lint it; needs Node.js
 	cd web/console && npx tsc --noEmit && npx oxlint --deny-warnings src
@@ -168,8 +140,8 @@ check-sdks: build need-node ## Lint, build and test the SDKs for services
 ##@ More tests
 .PHONY: test-all interop simulate procedures fuzz torture openapi-lint check-machine
 
-test-all: need-go need-postgres need-slapd ## Run the slow Go tests too, or ONLY=./cmd/keystone; installs PostgreSQL and OpenLDAP if they are missing
-	$(IN_MEMORY) $(GO_TEST) -p $(PACKAGES) -timeout 70m $(or $(ONLY),$(SUITE)) $(ARGS)
+test-all: need-go need-postgres need-slapd ## Run the Go tests of all tiers, or ONLY=./cmd/keystone; installs PostgreSQL and OpenLDAP if they are missing
+	$(IN_MEMORY) $(GO_TEST) -p $(PACKAGES) -timeout 70m $(or $(ONLY),./...) $(ARGS)
 
 interop: build ## Run the guides for developers with the real libraries, which are downloaded; some of them with ONLY=express,go
 	nice internal/test/interop/run.sh bin/keystone $(ONLY)
@@ -185,11 +157,11 @@ fuzz: need-go ## Run every fuzz target for FUZZTIME (30s)
 	  | sed -E 's|^(.*)/[^/]*:[0-9]+:func (.*)$$|\1 \2|' \
 	  | while read -r folder target; do \
 	      echo "fuzzing $$target in $$folder for $(FUZZTIME)"; \
-	      go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$$folder"; \
+	      $(GO_TEST) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$$folder"; \
 	    done
 
-torture: need-go need-cc need-postgres ## Run the long versions of the tests, then every fuzz target for five minutes (hours)
-	KEYSTONE_TORTURE=1 $(RACE_TEST) -timeout 4h -count=1 -skip $(COST_TESTS) ./...
+torture: need-go need-cc need-postgres ## Run the long versions of all tests with the race detector, then every fuzz target for five minutes (hours)
+	KEYSTONE_TORTURE=1 CGO_ENABLED=1 $(IN_MEMORY) $(GO_TEST) $(RACE_FLAGS) -timeout 4h -count=1 ./...
 	@$(MAKE) --no-print-directory check-deploy fuzz FUZZTIME=5m
 
 openapi-lint: need-go ## Lint the OpenAPI document with Redocly and Spectral, which npx fetches at pinned versions
@@ -206,25 +178,15 @@ check-machine: bundle ## Install, upgrade and reboot the package in a Debian gue
 	  -bundle '$(CURDIR)/bin/dist/keystone-$(VERSION)-bundle.tar.gz' -baseline $(BASELINE)
 
 ##@ Before a release
-.PHONY: check-release test-without-root test-race test-integration check-pages check-console check-services test-system test-disk
-.PHONY: check-artifacts check-mobile test-long check-darwin check-routines test-race-all check-containers vulnerabilities
+.PHONY: check-release test-system check-pages check-console check-services check-artifacts check-mobile check-darwin check-routines
+.PHONY: check-containers vulnerabilities
 
 check-release: export REQUIRE_TOOLS := 1
-check-release: ## Run the targets from test-without-root to test-race-all; needs root on Debian
+check-release: ## Run the targets from test-system to check-routines; needs root on Debian
 	@MAKE='$(MAKE_COMMAND)' internal/test/check.sh release
 
-# In a user namespace, root gets another ID and loses its capabilities, but keeps its build cache.
-WITHOUT_ROOT = $(if $(filter 0,$(shell id -u)),unshare --map-user=1000 --map-group=1000)
-test-without-root: ## Run the quick tests, and the script about unreadable files, as an ordinary user
-	@$(WITHOUT_ROOT) $(MAKE) --no-print-directory test ARGS=-count=1
-	@$(WITHOUT_ROOT) $(STAGE_TEST) -count=1 -run TestScript/unreadable ./cmd/keystone
-
-test-race: need-cc ## Run the quick tests of the request path and the cluster with the race detector
-	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
-
-test-integration: need-tools ## Try clusters with proxies, browsers, databases and the old service, and run the story of routine work
-	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m $(INTEGRATION)
-	@$(IN_MEMORY) $(STAGE_TEST) -timeout 60m -run $(INTEGRATION_TESTS) ./cmd/keystone ./fsm
+test-system: need-tools ## Run the third tier: crashes on a real disk, procedures, Linux hosts, simulations and old releases
+	@$(STAGE_TEST) -tags clusters,system -p $(PACKAGES) -timeout 90m $$($(TIER) system)
 
 check-pages: need-go need-browser ## Look at the hosted pages with Chromium: accessibility, policy and width; needs Node.js
 	@rm -rf bin/pages && mkdir -p bin/pages
@@ -245,15 +207,10 @@ check-console: build need-browser ## Use the console with Chromium as administra
 	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
 
-check-services: check-sdks ## Run the same scenarios with a service for each SDK, and the guides for checking tokens
+check-services: build need-node ## Run the same scenarios with a service for each SDK, and the guides for checking tokens
+	@$(NEED) git jar jq mvn openssl python3 venv
 	sdk/services/check.sh bin/keystone
 	NO_KEY_ROTATION=1 internal/test/interop/run.sh bin/keystone check-tokens
-
-test-system: need-tools ## Run the manual's procedures, sites, database syncs, Linux hosts, simulations, and the benchmarks' tests
-	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 60m $(SYSTEM)
-
-test-disk: need-go need-postgres ## Run the tests of crashes and storage on a real disk
-	@$(STAGE_TEST) -p 1 -timeout 40m $(ON_DISK)
 
 check-artifacts: image ## Run three nodes each from tarball, packages, Compose file and chart; needs root on Linux
 	@$(NEED) certutil chromedriver dpkg-deb helm ip keepalived rpm
@@ -265,23 +222,11 @@ check-mobile: build need-node ## Lint, build and test the SDKs for Android and i
 	@$(NEED) git jar jq mvn openssl
 	sdk/scenarios/check.sh bin/keystone
 
-test-long: export REQUIRE_TOOLS := 1
-test-long: export KEYSTONE_TORTURE := 1
-test-long: need-tools ## Run the tests that take too long for make check
-	@$(MAKE) --no-print-directory check-artifacts
-	@$(STAGE_TEST) -timeout 60m -run '^Test(BenchOfSites|MachinesLookAfterThemselves|OneRootServesKeystoneAndAWebsite)$$' ./cmd/keystone
-	@$(STAGE_TEST) -timeout 60m -run '^(TestContinuousBackupFollowsTheProcedures|TestAYearAtSea|TestFleetWithRelease030)$$' \
-	  ./internal/test/compat ./internal/test/procedures ./internal/test/sites
-
 check-darwin: need-go ## Type-check the code and its tests for macOS
-	GOOS=darwin GOARCH=arm64 go vet -buildtag ./...
+	GOOS=darwin GOARCH=arm64 go vet -tags clusters,system -buildtag ./...
 
 check-routines: need-go need-postgres need-slapd ## Run the last release's scripts and story with today's program
 	$(IN_MEMORY) internal/test/release/routines.sh --accepted $(ARGS)
-
-test-race-all: need-cc need-postgres need-slapd ## Run nearly all Go tests with the race detector (an hour)
-	@$(RACE_TEST) -p $(PROCESSORS) -timeout 70m -skip $(TABLE_TESTS) $(IN_ONE_PROCESS)
-	@$(RACE_TEST) -p $(PACKAGES) -timeout 70m -skip $(TABLE_TESTS)'|'$(COST_TESTS) $(filter-out $(IN_ONE_PROCESS),$(CONCURRENT))
 
 check-containers: need-engine image ## Follow the Compose page on CHECK_DOCKER_HOST, and the Kubernetes page on CHECK_KUBE_CONTEXT
 	@$(NEED) promtool
@@ -392,8 +337,8 @@ bench-release: build ## Compare this build with release BASELINE, which is built
 	$(BENCH_LIMITS) --against bin/keystone-release --report bin/bench/release $(RELEASE_ARGS)
 
 bench-import: need-go need-postgres ## Measure how imports scale, and the import of a CSV file and of MIGRATION_USERS people against release 0.3.0 and COPY
-	go test -count=1 -run '^$$' -timeout 30m -bench '^BenchmarkImport(File|Scaling)$$' -benchtime 1x ./internal/test/crash
-	MIGRATION_USERS=$(MIGRATION_USERS) go test -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
+	$(GO_TEST) -count=1 -run '^$$' -timeout 30m -bench '^BenchmarkImport(File|Scaling)$$' -benchtime 1x ./internal/test/crash
+	MIGRATION_USERS=$(MIGRATION_USERS) $(GO_TEST) -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
 
 bench-table: need-go ## Publish the main results of bench-tokens and bench-ldap in docs/performance.md and the README
 	$(GO_TEST) -count=1 -run TestPageOfPerformance ./bench/limits -update -reports '$(CURDIR)/bin/bench'

@@ -1,3 +1,5 @@
+//go:build clusters
+
 // Package deploy_test holds what lies beside it against the program, and against the checkers of those who run it.
 package deploy_test
 

@@ -1,4 +1,4 @@
-//go:build containers
+//go:build clusters && containers
 
 package deploy_test
 

@@ -1,3 +1,5 @@
+//go:build clusters
+
 package importer_test
 
 import (

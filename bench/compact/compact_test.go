@@ -1,3 +1,5 @@
+//go:build system
+
 package compact_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build clusters
+
 package costs_test
 
 // untimed has the reasons why routes have no row. A * stands for any text. A written row counts before a reason.

@@ -1,3 +1,5 @@
+//go:build system
+
 package main
 
 import (
@@ -44,8 +46,6 @@ func (s offlineShip) run(line string) string {
 
 // TestOneRootServesKeystoneAndAWebsite follows the guide with real nginx, Chromium and curl.
 func TestOneRootServesKeystoneAndAWebsite(t *testing.T) {
-	need.LongRun(t)
-
 	need.Program(t, "certutil")
 	need.Program(t, "curl")
 	s := offlineShip{T: t, home: t.TempDir(), node: testport.Free(t), proxy: testport.Free(t)}

@@ -1,3 +1,5 @@
+//go:build system
+
 package main
 
 import (
@@ -8,13 +10,11 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/bench/limits"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/release"
 )
 
 // TestBenchOfSites runs the rows about sites at a small size. It is here because they need the program. Their speed is not judged.
 func TestBenchOfSites(t *testing.T) {
-	need.LongRun(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux tells the memory and the processor time of a node")
 	}

@@ -1,3 +1,5 @@
+//go:build system
+
 package main
 
 import (
@@ -12,8 +14,6 @@ import (
 
 // TestMachinesLookAfterThemselves uses one cluster for everything, because each boot takes seconds.
 func TestMachinesLookAfterThemselves(t *testing.T) {
-	need.LongRun(t)
-
 	t.Parallel()
 	r := installRack(t)
 	doChoresBehindNginx(r)

@@ -1,3 +1,5 @@
+//go:build clusters
+
 package export_test
 
 import (

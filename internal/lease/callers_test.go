@@ -37,7 +37,7 @@ func TestNoCallerAnswersBeforeWhatWasConfirmed(t *testing.T) {
 // TestEachCallerRuleIsNeeded takes away one rule of internal/lease/callers.md after the other.
 func TestEachCallerRuleIsNeeded(t *testing.T) {
 	if slower > 1 || testing.Short() {
-		t.Skip("needs the whole simulation, which make test-all and make test-slow run")
+		t.Skip("needs the whole simulation, which make test-all runs")
 	}
 
 	for name, broken := range map[string]callerRules{

@@ -73,7 +73,7 @@ func TestNoAnswerBeforeWhatWasConfirmed(t *testing.T) {
 // be trusted with the whole.
 func TestEachRuleIsNeeded(t *testing.T) {
 	if slower > 1 || testing.Short() {
-		t.Skip("needs the whole simulation, which make test-all and make test-slow run")
+		t.Skip("needs the whole simulation, which make test-all runs")
 	}
 
 	for name, c := range map[string]struct {

@@ -22,30 +22,39 @@ stages() {
   done
 }
 
-# side_by_side 'TARGET...' 'TARGET...': runs two groups of stages at once, each on its own ports. The first group's output is held back.
+# side_by_side 'COMMAND' 'COMMAND': runs two commands of this script at once, each on its own ports. The first one's output is held back.
 # Nothing passes through the pipe. Unlike a job in the background, both of its sides end with Ctrl-C.
 side_by_side() {
+  local held
+  held=$(mktemp -p "$work")
   # shellcheck disable=SC2086 # lists of words
-  (export FIRST_PORT=17000 INTEROP_PORTS=30000-30999 && stages $1) >"$work/held" 2>&1 |
-    (export FIRST_PORT=18000 INTEROP_PORTS=31000-32767 && stages $2) </dev/null
-  cat "$work/held"
+  (export FIRST_PORT=17000 INTEROP_PORTS=30000-30999 && $1) >"$held" 2>&1 |
+    (export FIRST_PORT=18000 INTEROP_PORTS=31000-32767 && $2) </dev/null
+  cat "$held"
+}
+
+# stages_when_idle TARGET...: makes the targets with the processor time that the tests beside them leave while they wait.
+stages_when_idle() {
+  renice -n 19 -p "$BASHPID" >/dev/null
+  stages "$@"
+}
+
+tests_with_nodes() {
+  stages test-clusters test-race
+  side_by_side 'stages check-login check-first-week' 'stages check-sdks'
 }
 
 check_change() {
-  # The quick tests come before the tools are installed, because they must need only Go.
-  stages test
-  side_by_side 'need-tools check-types' lint
-  stages test-slow
-  # These stages wait half of the time, for a browser or a download.
-  side_by_side 'check-login check-first-week' 'check-sdks check-deploy'
+  side_by_side 'stages need-tools' 'stages build'
+  stages test-rules
+  side_by_side 'stages_when_idle lint check-types check-deploy' tests_with_nodes
 }
 
 check_release() {
-  stages need-tools test-without-root test-race test-integration
-  side_by_side 'check-pages check-console' check-services
-  side_by_side test-disk test-system
-  # test-long adds network interfaces, so no stage with a browser may run beside it: see need.SteadyNetwork.
-  stages check-mobile test-long check-darwin check-routines test-race-all
+  stages need-tools build
+  side_by_side 'stages check-pages check-console' 'stages check-services check-mobile'
+  # These stages add network interfaces, so no stage with a browser may run beside them: see need.SteadyNetwork.
+  side_by_side 'stages_when_idle check-darwin' 'stages test-system check-artifacts check-routines'
 }
 
 "check_${1:-change}" </dev/null 3>&1

@@ -1,6 +1,6 @@
 #!/bin/sh
 # check.sh KEYSTONE: builds a service with each of the packages for Go, Java, JavaScript and Python, outside the checkout, and runs
-# the scenarios with them. Run sdk/js/check.sh and sdk/java/check.sh first, which fetch Express and Spring Boot.
+# the scenarios with them.
 set -eu
 KEYSTONE=$(realpath "${1:?usage: check.sh KEYSTONE}")
 here=$(cd "$(dirname "$0")" && pwd)
@@ -8,6 +8,11 @@ SERVICES=$(mktemp -d)
 trap 'rm -rf "$SERVICES"' EXIT
 PYTHON=$("$here/../python/env.sh")
 export KEYSTONE SERVICES PYTHON
+
+# The services use the SDKs' own Express and Spring Boot.
+npm ci --silent --no-audit --no-fund --ignore-scripts --prefix "$here/../js"
+(cd "$here/../java" && ./maven.sh dependency:copy-dependencies)
+
 cd "$SERVICES"
 mkdir go java js python
 "$here/../../deploy/sdks.sh" 1.2.3-check sdks

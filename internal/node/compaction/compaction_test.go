@@ -1,3 +1,5 @@
+//go:build clusters
+
 package compaction_test
 
 import (

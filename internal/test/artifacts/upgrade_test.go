@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keystone-auth/keystone/internal/test/need"
 	releases "github.com/keystone-auth/keystone/internal/test/release"
 )
 
@@ -46,7 +45,6 @@ func packagesOf(t *testing.T, version, folder, program string) {
 
 // TestPackagesReplaceEachOther: an older package must run, or fail and change nothing. The package of 0.5.0 had another name.
 func TestPackagesReplaceEachOther(t *testing.T) {
-	need.LongRun(t)
 	folder := t.TempDir()
 	t.Setenv("NFPM", filepath.Join(*dist, "..", "nfpm"))
 	t.Setenv("NEW_VERSION", *release)

@@ -1,3 +1,5 @@
+//go:build clusters
+
 package compat
 
 import (
@@ -68,6 +70,7 @@ func TestUpgradeCheckOfOlderEntries(t *testing.T) {
 	for recording, step := range map[string]string{
 		"0.10.0-upgraded-three": `"keystone upgrade finish"`,
 		"0.11.0-upgraded-three": `"upgrade check"`,
+		"0.12.0-upgraded-three": `"upgrade check"`,
 	} {
 		n := newNode(t, installed).unpackFolder(clusterFixture(recording, "a.tar.gz"))
 		cmd := n.command("upgrade", "check", today)

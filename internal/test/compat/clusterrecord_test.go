@@ -1,3 +1,5 @@
+//go:build clusters
+
 package compat
 
 import (
@@ -41,6 +43,7 @@ var clusterRecordings = map[string]struct {
 	"0.10.0-upgraded-single": {"0.9.0", 1, (*recorder).finishUpgrade},
 	"0.10.0-upgraded-three":  {"0.9.0", 3, (*recorder).finishUpgrade},
 	"0.11.0-upgraded-three":  {"0.10.0", 3, (*recorder).switchBackupFormat},
+	"0.12.0-upgraded-three":  {"0.11.0", 3, func(r *recorder) { r.upgradeTo("0.12.0") }},
 }
 
 // recordedPorts stay in the recorded folders, whose nodes dial them at their next start. No test listens there.

@@ -1,3 +1,5 @@
+//go:build system
+
 package compat
 
 import (
@@ -8,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
@@ -52,7 +53,6 @@ func (n *node) awaitProfiles() {
 }
 
 func TestFleetWithRelease030(t *testing.T) {
-	need.LongRun(t)
 	t.Parallel()
 	old, today := release.Named("0.3.0").Program(t), release.Build(t, release.Root(t))
 	t.Run("as the site", func(t *testing.T) { testOlderSite(t, old, today) })

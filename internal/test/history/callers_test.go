@@ -1,4 +1,4 @@
-//go:build unix && system
+//go:build system && unix
 
 package history_test
 

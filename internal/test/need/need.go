@@ -32,8 +32,8 @@ func Missing(t testing.TB, format string, args ...any) {
 	t.Skipf(format, args...)
 }
 
-// FullRun leaves a test out of `make test`, which is quick and needs only Go. Helpers that start a cluster, a database or
-// another program call it, so that tests need not.
+// FullRun leaves a long model out of `make test`, which is quick and needs only Go. CI runs it all the same. Helpers that
+// start another program call it, so that tests need not.
 func FullRun(t testing.TB, because string) {
 	t.Helper()
 	if _, isBenchmark := t.(*testing.B); testing.Short() && !isBenchmark { // for a benchmark, -short asks for a small run

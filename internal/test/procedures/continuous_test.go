@@ -1,3 +1,5 @@
+//go:build system
+
 package procedures
 
 import (
@@ -13,7 +15,6 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/internal/test/testprocess"
@@ -155,7 +156,6 @@ func TestContinuousBackupSurvivesCrashes(t *testing.T) {
 }
 
 func TestContinuousBackupFollowsTheProcedures(t *testing.T) {
-	need.LongRun(t)
 	program := inParallel(t)
 
 	releases := release.All()

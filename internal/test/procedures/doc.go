@@ -2,5 +2,5 @@
 //
 // "make procedures" runs every ordered pair. To repeat one sequence, pass its name and seed:
 //
-//	go test ./internal/test/procedures -run TestSequences -sequence recover,new-secret -seed 1
+//	go test -tags system ./internal/test/procedures -run TestSequences -sequence recover,new-secret -seed 1
 package procedures

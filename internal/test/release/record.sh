@@ -19,7 +19,7 @@ echo "$version $(git rev-parse HEAD)" >>"$list"
 # The tests left out repeat the logs of others, or apply none of their own.
 go test ./fsm -skip 'TestRecordedLogs|TestOldLogs|TestReplicasAgree|TestNoCommandIsUnbounded|FullDisk|Fuzz' -record "$logs" -record-fields "$fields"
 go test ./fsm -run "TestRecordedLogs/$version" # fails if no test had a command accepted
-REQUIRE_TOOLS=1 go test ./internal/test/compat -run TestEveryReleaseIsRecorded -record
+REQUIRE_TOOLS=1 go test -tags clusters ./internal/test/compat -run TestEveryReleaseIsRecorded -record
 trap - EXIT
 # These were for the comparison with the release before.
 rm -f internal/test/release/routines.patch

@@ -1,3 +1,5 @@
+//go:build clusters
+
 package sites_test
 
 import (
@@ -7,18 +9,22 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/identity/mfa/softkey"
-	"github.com/keystone-auth/keystone/internal/test/need"
+	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // lena, otto and the pilot bob are in the directory. noor and the pilot pia have accounts of the center's own.
 var everybodyAtSea = []string{"bob", "lena", "noor", "otto", "pia"}
 
-// TestAYearAtSea follows a fleet that one file defines: ship7 has a link, ship8 gets files, and ship9 runs an earlier release.
 func TestAYearAtSea(t *testing.T) {
 	t.Parallel()
-	v := startVoyage(t, "bob", "lena", "otto")
-	master := v.signOn()
+	v := startVoyage(t, release.Last(), "bob", "lena", "otto")
+	v.sailAYear(v.signOn())
+}
+
+// sailAYear follows a fleet that one file defines: ship7 has a link, ship8 gets files, and ship9 runs an earlier release.
+func (v *voyage) sailAYear(master *softkey.Key) {
+	t := v.t
 	v.sailTo(30)
 	v.callAtPort(shipOf(v.byFile), v.old)
 	v.expectCrews("bob lena pia", "bob noor pia", "bob otto pia")
@@ -85,10 +91,6 @@ func (v *voyage) signOn() *softkey.Key {
 		if got := must(s.operator().ClientByID(t.Context(), "wiki"))(t).RedirectURIs; !slices.Equal(got, []string{"https://wiki." + s.name + ".auth.example.com/callback"}) {
 			t.Errorf("the wiki on %s has the addresses %q", s.name, got)
 		}
-	}
-	if need.IsLongRun() {
-		_, err := v.admin().CreateExtensionCode(t.Context(), "ship9", api.ExtensionCodeRequest{})
-		refused(t, err, "was last known to run Keystone 0.3.0, which does not accept extension codes")
 	}
 	return key
 }

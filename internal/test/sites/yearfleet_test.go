@@ -1,3 +1,5 @@
+//go:build clusters
+
 package sites_test
 
 import (
@@ -15,7 +17,6 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
-	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testprocess"
@@ -32,14 +33,8 @@ func shipOf(p *place) ship {
 	return ship{p.name, p.admin, func() *client.Client { return p.node().Client() }}
 }
 
-// startReleasedShip runs the first release that had sites in a long run, and the last release otherwise.
-func startReleasedShip(t *testing.T, name string) ship {
+func startReleasedShip(t *testing.T, name string, aboard release.Release) ship {
 	t.Helper()
-	aboard := release.Last()
-	if need.IsLongRun() {
-		aboard = release.Named("0.3.0")
-	}
-
 	n := testprocess.Serve(t, testprocess.Config{
 		Program: aboard.Program(t),
 		Env:     []string{"KEYSTONE_PUBLIC_URL=https://" + name + ".auth.example.com", "KEYSTONE_NO_RATE_LIMIT=true"},
@@ -64,9 +59,9 @@ type voyage struct {
 	old            ship
 }
 
-func startVoyage(t *testing.T, people ...string) *voyage {
+func startVoyage(t *testing.T, onShip9 release.Release, people ...string) *voyage {
 	t.Helper()
-	v := &voyage{directory: startCompany(t, ""), old: startReleasedShip(t, "ship9")}
+	v := &voyage{directory: startCompany(t, ""), old: startReleasedShip(t, "ship9", onShip9)}
 	for _, name := range people {
 		v.directory.add(personDN(name), "objectClass", "inetOrgPerson", "cn", name, "sn", name, "mail", name+"@example.org", "userPassword", testcluster.Password)
 	}

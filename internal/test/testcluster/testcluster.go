@@ -67,11 +67,7 @@ func StartWith(t testing.TB, n int, change func(*node.Config)) *Cluster {
 func Prepare(t testing.TB, n int, change func(*node.Config)) *Cluster {
 	t.Helper()
 	need.FullRun(t, "starts a cluster")
-	return prepareNodes(t, n, change)
-}
 
-func prepareNodes(t testing.TB, n int, change func(*node.Config)) *Cluster {
-	t.Helper()
 	c := &Cluster{t: t}
 	shared, dir := secret.NewClusterSecret(), t.TempDir()
 	var initial []cluster.Peer

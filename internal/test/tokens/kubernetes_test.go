@@ -1,3 +1,5 @@
+//go:build clusters
+
 package tokens_test
 
 import (

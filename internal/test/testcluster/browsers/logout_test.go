@@ -1,3 +1,5 @@
+//go:build clusters
+
 package browsers_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build clusters
+
 package operation_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build clusters
+
 package testcluster
 
 import (
@@ -6,9 +8,8 @@ import (
 	"github.com/keystone-auth/keystone/api"
 )
 
-// TestThreeNodes is the one test with a cluster that `make test` runs.
 func TestThreeNodes(t *testing.T) {
-	c := prepareNodes(t, 3, WithProductionTimings)
+	c := Prepare(t, 3, WithProductionTimings)
 	c.Start()
 	c.CreateUser("ada")
 	c.WaitAgreed()
