@@ -34,6 +34,7 @@ import (
 // TestMain lets the heap grow further between collections, because each of them goes through the whole parsed OpenAPI document.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
+	debug.SetMemoryLimit(1 << 30) // fasthttp keeps each stopped server in memory for ten seconds
 	m.Run()
 }
 
