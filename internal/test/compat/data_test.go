@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -135,6 +136,9 @@ func (d recordedData) testExport(t *testing.T) {
 	n.login("later")
 }
 
+var adviceWithoutSetupLink = regexp.MustCompile(
+	`\.obstacle\.(label = "no usable password"|next_step = "Create a link with which the person chooses a password\.")$`)
+
 // checkWhole compares a node with what the release answered, and uses the secrets that it has stored.
 func (d recordedData) checkWhole(n *node) {
 	was, now := surface{}, surface{}
@@ -142,6 +146,9 @@ func (d recordedData) checkWhole(n *node) {
 		was.addValues(question+" $", answer)
 		now.addValues(question+" $", n.ask(question))
 	}
+
+	// The recorder asks before it creates d.SetupLink, so the release itself words this advice differently afterward.
+	maps.DeleteFunc(was, func(statement string, _ bool) bool { return adviceWithoutSetupLink.MatchString(statement) })
 
 	for grant, issuer := range n.issuers(d.facts) {
 		was.add("issuer of %s: %s", grant, d.Issuers[grant])
