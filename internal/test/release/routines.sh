@@ -16,4 +16,4 @@ if [[ ${1:-} == --accepted ]]; then
 fi
 
 echo "Running the routines of $version."
-REQUIRE_TOOLS=1 go test -vet=off -tags clusters -count=1 -timeout 30m ./cmd/keystone -run '^Test(Script|Story)$' "$@" -routines "$scripts"
+REQUIRE_TOOLS=1 go test -vet=off -tags clusters,system -count=1 -timeout 30m ./cmd/keystone -run '^Test(Script|Story)$' "$@" -routines "$scripts"
