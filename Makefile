@@ -39,9 +39,9 @@ IN_MEMORY := TMPDIR="$$(internal/test/need/tmpdir.sh)"
 # Under `make check`, gotestsum records the result and the time of each test in the folder TEST_LOGS.
 RECORD     = go tool -modfile=tools.mod gotestsum --format standard-quiet --hide-summary skipped --jsonfile "$(TEST_LOGS)/$@-$$$$.json" --
 STAGE_TEST = $(if $(TEST_LOGS),$(RECORD),go test) -vet=off
-WITH_TESTS = $(shell go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
+WITH_TESTS = $(shell go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1))
 # The folders that requests pass through, which the race detector watches in CI.
-REQUEST_PATH := $(patsubst %,./%/...,client store httpapi $(addprefix internal/,lease protocol ratelimit run state wire))
+REQUEST_PATH := $(patsubst %,./%/...,client store httpapi/engine $(addprefix internal/,lease protocol ratelimit run state wire))
 
 .DEFAULT_GOAL := help
 
@@ -55,11 +55,12 @@ build: need-go ## Build the static binary bin/keystone
 	go build -ldflags '$(LDFLAGS)' -o bin/keystone ./cmd/keystone
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
-test test-all test-clusters: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
+test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
+test-clusters: PACKAGES = $(shell echo $$(($(PROCESSORS) + 2)))
 test test-all test-clusters test-system lint: export GOGC ?= 300
 test: need-go ## Run the first tier of tests, which needs only Go; one package with ONLY=./store
 	@echo "Compiling the tests. The first results can take a few minutes."
-	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(or $(ONLY),$(WITH_TESTS)) $(ARGS)
+	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(or $(ONLY),$(call WITH_TESTS,./...)) $(ARGS)
 	@echo "These were the tests of rules. make test-all also runs those with clusters, databases and other programs."
 
 lint: need-go ## Run the linters, which also check the formatting
@@ -112,11 +113,11 @@ test-rules: ## Run make test as an ordinary user, with the long models that it s
 	@$(WITHOUT_ROOT) $(MAKE) --no-print-directory test ARGS='-count=1 -short=false -timeout 30m'
 
 test-clusters: need-tools ## Run the second tier: real nodes, PostgreSQL, proxies and earlier releases
-	@$(IN_MEMORY) $(STAGE_TEST) -tags clusters -p $(PACKAGES) -timeout 60m $$($(TIER) clusters)
+	@$(IN_MEMORY) $(STAGE_TEST) -tags clusters -p $(PACKAGES) -parallel 3 -timeout 60m $$($(TIER) clusters)
 
-test-race: need-cc ## Run the quick tests of the request path, and all tests of cluster, with the race detector
-	@CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS) -p $(PACKAGES) -timeout 30m -short $(REQUEST_PATH)
-	@CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS) -tags clusters -timeout 30m ./cluster
+test-race: need-cc ## Run the quick tests of the request path, all tests of cluster and a history with the race detector
+	@CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS) -p $(PACKAGES) -timeout 30m -short $(call WITH_TESTS,$(REQUEST_PATH))
+	@CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS) -tags clusters -timeout 30m ./cluster ./internal/test/history
 
 check-types: api-types ## Check the console against the types of today's API, and lint it; needs Node.js
 	cd web/console && npx tsc --noEmit && npx oxlint --deny-warnings src

@@ -26,7 +26,6 @@ func TestRefusedRowGivesNoClaimItsDefault(t *testing.T) {
 		{"100", "", "", "50"},
 	} {
 		shop := program(7, "shop")
-		shop.Scopes = nil
 		shop.Claims = []iam.Claim{{Name: "limit", From: "attributes.limit", Type: iam.ClaimNumber, Value: "500"}}
 
 		s := importInto(peopled(t))

@@ -9,12 +9,12 @@ import (
 func TestImportRefusesARouteThatWouldGuardNothing(t *testing.T) {
 	for route, refusals := range map[string]int{"GET /orders/:id/pdf": 0, "GET /orders/:id.pdf": 1} {
 		orders := program(7, "orders")
-		orders.Scopes = nil
 		orders.Protocol = iam.ProtocolAPI
 		orders.Audiences = []string{"https://orders.example"}
 		orders.Routes = iam.ParseRoutes([]string{route})
 
-		outcome, out := importInto(peopled(t)).bring(ImportBatch{Clients: []ImportedClient{{Client: orders}}})
+		row := ImportedClient{Client: orders, Hash: digest(1)}
+		outcome, out := importInto(peopled(t)).bring(ImportBatch{Clients: []ImportedClient{row}})
 		if int(out.Refused) != refusals {
 			t.Errorf("%s: %s", route, outcome)
 		}
