@@ -79,3 +79,27 @@ func TestFeedLimitsAGroupWithEndlessMembers(t *testing.T) {
 		t.Errorf("the site has refused the center's limit: %+v", g)
 	}
 }
+
+// This test uses only commands, so that the previous release can replay it.
+func TestRefusedLimitHoldsBackNoLossOfAnImport(t *testing.T) {
+	desk := id('g', 1)
+	for name, prepare := range map[string]Command{
+		"an endless member": &ChangeMembers{Group: desk, Add: []iam.ID{id('u', 2)}},
+		"a directory's group inside": &PutGroup{
+			Group: iam.Group{ID: id('g', 2), Name: "Team", Provisioned: true, Parents: []iam.ID{desk}},
+		},
+	} {
+		s := importInto(peopled(t))
+		s.bring(ImportBatch{Groups: []ImportedGroup{importedGroupWith(1, "Desk", "user")}})
+		s.do(prepare)
+
+		limited := importedGroupWith(1, "Desk")
+		limited.Group.MaxMembership = 3600
+		outcome, out := s.bring(ImportBatch{Groups: []ImportedGroup{limited}})
+
+		g := stored(s.machine, (*store.Reader).Group, desk)
+		if out.Refused != 1 || g.MaxMembership != 0 || len(g.Roles) > 0 {
+			t.Errorf("%s: %s, and the group is %+v", name, outcome, g)
+		}
+	}
+}
