@@ -27,7 +27,7 @@ func (r registration) revoking() registration {
 	return r
 }
 
-func (r registration) since(version uint64) registration {
+func (r registration) since(version uint64) registration { //nolint:unused // until this release adds a command
 	r.version = version
 	return r
 }
