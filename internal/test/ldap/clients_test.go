@@ -1,4 +1,4 @@
-//go:build clusters && unix
+//go:build system && unix
 
 package ldap_test
 

@@ -1,4 +1,4 @@
-//go:build clusters
+//go:build system
 
 package browsers_test
 

@@ -1,4 +1,4 @@
-//go:build clusters
+//go:build system
 
 package services_test
 
