@@ -72,6 +72,7 @@ type parsedFile struct {
 	digest   string // of the content and options, because a cursor is valid only for the same file
 	parse    parser
 	columns  []api.ImportColumn
+	ownRoles map[string]bool // see findOwnRoles
 	// statusColumns is nil for the formats that are not tables.
 	statusColumns []string
 	// detectedOrganization is for api.ImportPartial.

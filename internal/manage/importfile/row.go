@@ -227,7 +227,7 @@ func (r *row) nameUser() {
 
 // AppAdmin is the name that another program's role admin gets here, because Keystone's role admin administers the
 // cluster.
-const AppAdmin = "app-admin"
+const AppAdmin = appPrefix + iam.RoleAdmin
 
 // latin replaces the letters that can't be made plain by removing an accent.
 var latin = strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "AE", "œ", "oe", "Œ", "OE", "ø", "o", "Ø", "O", "đ", "d", "Đ", "D", "ł", "l", "Ł", "L", "ı", "i")

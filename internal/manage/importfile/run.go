@@ -96,6 +96,10 @@ func (f *parsedFile) Import(ctx context.Context, to Cluster, o Run) (api.ImportF
 
 // askCluster finds out what must be known before anything changes.
 func (f *parsedFile) askCluster(ctx context.Context, to Cluster, o *Run) (err error) {
+	if err := f.findOwnRoles(ctx, to); err != nil {
+		return err
+	}
+
 	if err := f.recognize(ctx, to); err != nil {
 		return err
 	}

@@ -266,57 +266,6 @@ func renamedGroups(names []string, find func(name string, isFull bool) *row) []s
 	})
 }
 
-// roleKey returns the key that distinguishes a role from the others in the file.
-func (f *parsedFile) roleKey(name string) string {
-	if f.format == api.FormatKeycloak {
-		return name
-	}
-	return iam.Fold(name) // in a list that people type, letter case means nothing
-}
-
-// role gives a role its name here, and returns its row in the catalog. Two roles of the file never get the same name.
-func (f *parsedFile) role(r *row) *row {
-	key := f.roleKey(r.name)
-	written := strings.ReplaceAll(r.name, clientRoleMark, ":")
-	if first := f.roles.byFileName[key]; first != nil {
-		if first.was != written {
-			name, _ := f.roleName(written)
-			first.respell(name)
-		}
-		return first
-	}
-
-	name, reason := f.roleName(written)
-	if other := f.roles.byName[iam.Fold(name)]; other != nil {
-		name = fmt.Sprintf("%.40s-%.4s", name, strings.ReplaceAll(iam.DerivedID("role", key).String(), "-", ""))
-		reason = "the file's role \"" + printable(written) + "\" was renamed to \"" + name + "\", to keep it separate from another imported role named \"" + other.name + "\""
-	}
-	if reason != "" {
-		r.note("name", reason)
-		r.description = cmp.Or(r.description, printable(written))
-	}
-
-	r.name, r.was, r.fileKey, f.roles.byFileName[key] = name, written, key, r
-	return f.roles.add(r)
-}
-
-// roleName returns a role's name in the cluster, and the reason if it was changed. It keeps the roles of another
-// program apart from Keystone's built-in roles. But in a list that somebody has written for Keystone, user and service
-// mean the built-in roles.
-func (f *parsedFile) roleName(text string) (name, reason string) {
-	name, reason = TidyName(text, kindRole, iam.CheckRoleName)
-	isShared := slices.Contains(iam.SharedRoles, strings.ToLower(name))
-	switch {
-	case strings.EqualFold(name, iam.RoleAdmin):
-		return AppAdmin, "the file's role \"" + printable(text) + "\" was renamed to \"" + AppAdmin + "\", because the original name would give administrative rights in Keystone. " +
-			"Choose Keystone's administrators after the import"
-	case isShared && (f.format == api.FormatKeycloak || f.format == api.FormatAuth0):
-		name = "app-" + strings.ToLower(name)
-		return name, "the file's role \"" + printable(text) + "\" was renamed to \"" + name + "\", to keep it separate from Keystone's built-in role \"" + strings.TrimPrefix(name, "app-") + "\""
-	}
-	return name, reason
-}
-
 // parentsFirst orders the groups so that parents come first, as a batch requires. It breaks the cycles that directories
 // allow.
 func (c *catalog) parentsFirst() {
