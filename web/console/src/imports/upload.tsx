@@ -7,7 +7,7 @@ import { Check, Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
 import { Note, Trouble } from "../ui/state";
 import { counted } from "../ui/time";
-import { mayDiscard, useUnsaved } from "../ui/unsaved";
+import { useUnsaved } from "../ui/unsaved";
 import { EncodingChoice } from "./encoding";
 import { Report } from "./report";
 
@@ -40,13 +40,19 @@ export function UploadCard() {
 		setOptions(options);
 		return file ? sending.mutate({ file, options, dry: true }) : sending.reset();
 	};
+	// The corrected file is read like the last one. Permissions, such as that to suspend people, are given for one file only.
+	const choose = (file: File | undefined) => {
+		const { columns, date_order } = options;
+		setLast(undefined);
+		preview(file, { columns, date_order });
+	};
 	const importing = sending.isPending && !sending.variables.dry;
 	const imported = report && !report.dry_run;
 	const hasChoices = Object.values(options).some(Boolean) && !(imported && report.finished);
 	useUnsaved(hasChoices);
 	const unknownStatus = refusal(sending.error)?.details?.some(({ field }) => field === "ignore_unknown_status");
 	const invalidText = refusal(sending.error)?.details?.some(({ field }) => field === "encoding");
-	const noHeader = !last && refusal(sending.error)?.details?.some(({ field }) => field === "columns");
+	const refusesColumns = !last && refusal(sending.error)?.details?.some(({ field }) => field === "columns");
 	const unreadDates = last?.notes.some(({ field, outcome }) => ["expires_at", "blocked_until", "valid_from", "password_expires_at"].includes(field ?? "") && outcome === "refused");
 	const namesProtected = last?.notes.some(({ rule }) => rule === "protected");
 	const changes = report?.counts.some(({ created, updated, suspended = 0, restricted = 0 }) => created + updated + suspended + restricted > 0);
@@ -60,14 +66,10 @@ export function UploadCard() {
 					type="file"
 					hint="CSV, Excel, JSON, LDIF, htpasswd, or a file from Keycloak, Auth0 or Authelia, up to 16 MB. You see a preview first."
 					onClick={(event) => {
-						if (hasChoices && !mayDiscard()) {
-							return event.preventDefault();
-						}
 						event.currentTarget.value = ""; // so that the same file, corrected, counts as a change
-						setLast(undefined);
-						preview(undefined, {});
+						preview(undefined, options);
 					}}
-					onChange={({ target }) => preview(target.files?.[0], {})}
+					onChange={({ target }) => choose(target.files?.[0])}
 				/>
 				{file && !imported && <OptionFields key={`${file.name} ${file.lastModified}`} options={options} report={last} change={(changed) => preview(file, { ...options, ...changed })} />}
 			</fieldset>
@@ -78,7 +80,14 @@ export function UploadCard() {
 			)}
 			{sending.isError && <Trouble error={sending.error} again={() => preview(file, options)} />}
 			{file && !imported && (invalidText || options.encoding) && <EncodingChoice file={file} value={options.encoding} disabled={importing} choose={(encoding) => preview(file, { ...options, encoding })} />}
-			{file && noHeader && (
+			{file && refusesColumns && options.columns && (
+				<div className="buttons">
+					<button type="button" onClick={() => preview(file, {})}>
+						Forget my choices of columns
+					</button>
+				</div>
+			)}
+			{file && refusesColumns && (
 				<Select
 					label="If the file has no header: the column with usernames"
 					name="username_column"
