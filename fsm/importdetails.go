@@ -210,8 +210,7 @@ func (b *importing) mayGiveScope(s iam.Scope) bool {
 	return brought
 }
 
-// takeProtection imports whether a group is protected, who manages it, and whether it allows requests. A field that the
-// source has never set keeps its local value.
+// takeProtection imports iam.GroupOptions. A field that the source has never set keeps its local value.
 func (b *importing) takeProtection(g *iam.Group, theirs iam.Group, rec *iam.Imported) {
 	theirs.ManagedBy = b.localGroupIDs(theirs.ManagedBy)
 	marks := b.groupDetails().marks(&theirs)
@@ -232,20 +231,15 @@ func (b *importing) localGroupIDs(theirs []iam.ID) (here []iam.ID) {
 }
 
 // groupDetails depends on the command version, because the stored marks are as long as this list.
-func (b *importing) groupDetails() details[iam.Group] {
-	all := details[iam.Group]{
-		func(to, from *iam.Group) { to.Protected = from.Protected },
-		func(to, from *iam.Group) { to.ManagedBy = from.ManagedBy },
-		func(to, from *iam.Group) { to.AllowRequests = from.AllowRequests },
-	}
-	if b.m.Version.Predates(iam.GrantsAreAccountable) {
-		return all
+func (b *importing) groupDetails() (all details[iam.Group]) {
+	for i := range iam.GroupOptions {
+		all = append(all, iam.GroupOptions[i].Copy)
 	}
 
-	return append(all,
-		func(to, from *iam.Group) { to.SecondPerson = from.SecondPerson },
-		func(to, from *iam.Group) { to.MaxMembership = from.MaxMembership },
-	)
+	if b.m.Version.Predates(iam.GrantsAreAccountable) {
+		return all[:3]
+	}
+	return all
 }
 
 // holdAfterImport turns the help desk's hold into an administrator's hold if the source has disabled the person too,

@@ -109,7 +109,7 @@ func (b *importing) group(row ImportedGroup) {
 
 	if b.narrows() {
 		wanted := g
-		g = narrowedGroup(here, wanted)
+		g = iam.GroupFields.Narrow(here, wanted)
 		if b.m.Version.Has(iam.LimitsHoldForPresentMembers) && checkMembershipLimit(b.tx, b.m, here, g) != nil {
 			g.MaxMembership = here.MaxMembership // a refused limit must not hold back what the row takes away
 		}

@@ -11,28 +11,6 @@ import (
 // changed. The functions here then start again from the stored row, and apply only the changes that certainly take
 // access away.
 
-func narrowedRole(r, wanted iam.Role) iam.Role {
-	r.Scopes = commonIDs(r.Scopes, wanted.Scopes)
-	r.SecondFactor = r.SecondFactor || wanted.SecondFactor
-	r.Protected = r.Protected || wanted.Protected
-	return r
-}
-
-func narrowedGroup(g, wanted iam.Group) iam.Group {
-	g.Roles = commonIDs(g.Roles, wanted.Roles)
-	g.Parents = commonIDs(g.Parents, wanted.Parents)
-	g.ManagedBy = commonIDs(g.ManagedBy, wanted.ManagedBy)
-	g.Protected = g.Protected || wanted.Protected
-	g.AllowRequests = g.AllowRequests && wanted.AllowRequests
-	g.SecondPerson = g.SecondPerson || wanted.SecondPerson
-	if iam.EndsLater(iam.Time(g.MaxMembership), iam.Time(wanted.MaxMembership)) {
-		g.MaxMembership = wanted.MaxMembership
-	}
-	return g
-}
-
-func commonIDs(a, b []iam.ID) []iam.ID { return iam.Without(a, iam.Without(a, b)) }
-
 // withoutCredentials returns the record of a user who is being offboarded. Every credential in their row then counts as new.
 func withoutCredentials(rec iam.Imported) iam.Imported {
 	rec.Apps, rec.Factors, rec.Links, rec.SSHKeys = nil, nil, nil, nil

@@ -189,7 +189,7 @@ func (b *importing) role(row ImportedRole) {
 	n.Scopes = b.scopesOf(row, here, exists, rec, p)
 	if b.narrows() {
 		wanted := n
-		n = narrowedRole(here, wanted)
+		n = iam.RoleFields.Narrow(here, wanted)
 		marks = roleDetails.marksAfterRefusal(&here, &wanted, &n, rec.Details, marks)
 		p.marks = withMarksOf(p.marks, rec.Marks, partText)
 	}

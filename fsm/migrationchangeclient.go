@@ -47,7 +47,7 @@ func narrowedClient(c, wanted iam.Client) iam.Client {
 	c.Active = c.Active && wanted.Active
 	c.Hold = cmp.Or(wanted.Hold, c.Hold)
 	c.Trusted = c.Trusted && wanted.Trusted
-	c.Scopes = commonIDs(c.Scopes, wanted.Scopes)
+	c.Scopes = iam.Without(c.Scopes, iam.Without(c.Scopes, wanted.Scopes))
 	c.SignIn = wanted.SignIn
 	c.AccessRules = wanted.AccessRules
 	c.AllowedIPs = wanted.AllowedIPs

@@ -18,8 +18,8 @@ func (s *State) GroupName(id iam.ID) string {
 	return g.Name
 }
 
-// ManagerIDs returns the ids of the groups that manage a group and exist; nil for none.
-func (s *State) ManagerIDs(g iam.Group) (ids []string) {
+// managerIDs returns the ids of the groups that manage a group and exist; nil for none.
+func (s *State) managerIDs(g iam.Group) (ids []string) {
 	for _, id := range g.ManagedBy {
 		if _, exists := s.Group(id); exists {
 			ids = append(ids, id.String())
@@ -113,7 +113,7 @@ func (s *State) groupRows(yield func([]any) bool) {
 			Provisioned:         g.Provisioned,
 			CreatedAt:           g.CreatedAt.Std(),
 			UpdatedAt:           g.UpdatedAt.Std(),
-			ManagerIDs:          s.ManagerIDs(g),
+			ManagerIDs:          s.managerIDs(g),
 			AllowRequests:       g.AllowRequests,
 			RequireSecondPerson: g.SecondPerson,
 			MaxMembership:       g.MaxMembership,

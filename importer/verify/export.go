@@ -29,11 +29,12 @@ func (v *verifier) group(s *api.ImportGroup, here *iam.Group) (f findings) {
 	differ("description", s.Description == "", s.Description != here.Description)
 	differ("roles", len(s.Roles) == 0, !v.sameNames(s.Roles, here.Roles))
 	differ("parents", len(s.Parents) == 0, !sameFoldedNames(s.Parents, export.SortedNames(here.Parents, v.now.GroupName)))
-	differ("protected", !s.Protected, s.Protected != here.Protected)
-	differ("managed_by", len(s.ManagerIDs) == 0, !slices.Equal(v.localGroupIDs(s.ManagerIDs), v.now.ManagerIDs(*here)))
-	differ("allow_requests", !s.AllowRequests, s.AllowRequests != here.AllowRequests)
-	differ("require_second_person", !s.RequireSecondPerson, s.RequireSecondPerson != here.SecondPerson)
-	differ("max_membership", s.MaxMembership == 0, s.MaxMembership != here.MaxMembership)
+
+	theirs, ours := v.groupOptions(s, *here)
+	for _, option := range iam.GroupOptions {
+		differ(option.Name, option.IsSameIn(&theirs, &iam.Group{}), !option.IsSameIn(&theirs, &ours))
+	}
+
 	differ("organization", s.Organization == nil, !reflect.DeepEqual(s.Organization, v.now.OrganizationOfGroup(here.ID)))
 	differ("provider", s.Provider == "", s.Provider != provider.Name)
 	differ("external_id", s.ExternalID == "", s.ExternalID != here.ExternalID)
@@ -65,18 +66,21 @@ func (v *verifier) settleOrganization(details *api.UserDetails, s *api.ImportUse
 	}
 }
 
-// localGroupIDs returns the ids that groups of the source have in the cluster, sorted.
-func (v *verifier) localGroupIDs(theirs []string) (here []string) {
-	for _, text := range theirs {
-		id, _ := iam.ParseID(text)
+// groupOptions returns the source's group and the cluster's, with managers that can be compared.
+func (v *verifier) groupOptions(s *api.ImportGroup, here iam.Group) (theirs, ours iam.Group) {
+	theirs = importmerge.GroupOptions(*s)
+	for i, id := range theirs.ManagedBy {
 		if record, known := v.now.Imported(iam.ImportGroup, id); known {
-			id = record.Local()
+			theirs.ManagedBy[i] = record.Local()
 		}
-		here = append(here, id.String())
 	}
+	theirs.ManagedBy = iam.SortedIDs(theirs.ManagedBy)
 
-	slices.Sort(here)
-	return here
+	here.ManagedBy = slices.DeleteFunc(slices.Clone(here.ManagedBy), func(id iam.ID) bool {
+		_, exists := v.now.Group(id)
+		return !exists
+	})
+	return theirs, here
 }
 
 func sameFoldedNames(a, b []string) bool {

@@ -416,8 +416,7 @@ func agentChangesGroup(a *Actor, t Target) *obstacle {
 	}
 
 	changesProvider := old.Provider != next.Provider && a.agent.Kind != iam.AgentProvider
-	changesTerms := !slices.Equal(old.ManagedBy, next.ManagedBy) || old.Protected != next.Protected ||
-		old.AllowRequests != next.AllowRequests || old.SecondPerson != next.SecondPerson || old.MaxMembership != next.MaxMembership
+	changesTerms := len(iam.GroupOptions.Compare(&old, &next)) > 0
 	return cmp.Or(
 		beyondAgentIf(!slices.Equal(old.Roles, next.Roles), "organizations give no roles"),
 		beyondAgentIf(changesProvider || changesTerms, "you may change only the group's name, description and members"),

@@ -93,6 +93,13 @@ func (fields Fields[R]) Narrow(old, wanted R) R {
 	return old
 }
 
+// Clear gives the fields their zero values.
+func (fields Fields[R]) Clear(row *R) {
+	for i := range fields {
+		fields[i].Copy(row, new(R))
+	}
+}
+
 // Protect undoes the changes of next that none of the writers may make.
 func (fields Fields[R]) Protect(old, next *R, writers Writer) {
 	for i := range fields {

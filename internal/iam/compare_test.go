@@ -79,6 +79,8 @@ func checkAccessors[R any](t *testing.T, table iam.Fields[R]) {
 func TestEveryFieldHasADirection(t *testing.T) {
 	checkAccessors(t, iam.UserFields)
 	checkAccessors(t, iam.ClientFields)
+	checkAccessors(t, iam.RoleFields)
+	checkAccessors(t, iam.GroupFields)
 }
 
 func valueOf(row any, field string) reflect.Value { return reflect.ValueOf(row).FieldByName(field) }
@@ -110,6 +112,8 @@ func TestNarrowAppliesOnlyLosses(t *testing.T) {
 	checkNarrow(t, iam.UserFields, "Hold", "Memberships", "Holder", "PasswordChangedAt", "SignedOutAtEnd")
 	// The withheld secret is a new value.
 	checkNarrow(t, iam.ClientFields, "Hold", "SecretHash")
+	checkNarrow(t, iam.RoleFields)
+	checkNarrow(t, iam.GroupFields)
 }
 
 func TestCompareTellsLossesFromGains(t *testing.T) {

@@ -117,6 +117,11 @@ func startTime[R any](at func(*R) *Time) Meaning[R] {
 
 func endTime[R any](at func(*R) *Time) Meaning[R] { return ordered(IsEndTime, at, EndsLater) }
 
+// timeLimit is a number of seconds, or 0 for no limit.
+func timeLimit[R any](at func(*R) *int64) Meaning[R] {
+	return ordered(IsEndTime, at, func(old, next int64) bool { return EndsLater(Time(old), Time(next)) })
+}
+
 // lifetime is 0 for the cluster's setting, which may be longer or shorter.
 func lifetime[R any](at func(*R) *int64) Meaning[R] {
 	return ordered(IsEndTime, at, func(old, next int64) bool { return old == 0 || next < old }).narrowedBy(nil)

@@ -10,7 +10,7 @@ import (
 type Field[R any] struct {
 	Go   string // its name in the row
 	Name string // its name in the API; "" if no spec sets it
-	// Is and By are required for users and clients: see Compare, Narrow and Protect.
+	// Is is required for users, clients, roles and groups: see Compare and Narrow. Users and clients also need By.
 	Is Meaning[R]
 	By Writer
 	// Loss is the weight of a loss in this field. Weigh replaces it where the weight depends on other fields.

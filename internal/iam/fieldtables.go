@@ -4,34 +4,6 @@ import (
 	"reflect"
 )
 
-// RoleFields classifies the fields of an existing role. No change revokes tokens, because a token's permissions depend
-// on the current scopes of its roles.
-var RoleFields = Fields[Role]{
-	{Go: "Name", Name: "name", Needs: Need{Scope: ScopeAdminRoles, Why: "renames the role"}},
-	{Go: "Description", Name: "description"},
-	{
-		Go:    "Scopes",
-		Name:  "scopes",
-		Needs: Need{ScopeAdminRoles, "takes access away", InsufficientScope},
-		Audit: "role.scopes_changed",
-		When:  func(old, next *Role) bool { return losesAny(old.Scopes, next.Scopes) },
-	},
-	{
-		Go:    "SecondFactor",
-		Name:  "second_factor",
-		Needs: Need{ScopeAdminRoles, "can weaken sign-in security for users with this role, or sign them out", InsufficientScope},
-	},
-	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk, Audit: "role.protection_changed"},
-	{Go: "BuiltIn"},
-	{Go: "DirectoryName", Name: "displayName"},
-	{Go: "ExternalID", Name: "externalId"},
-	{Go: "ID"},
-	{Go: "CreatedAt"},
-	{Go: "UpdatedAt"},
-	{Go: "Version"},
-	{Go: "Fed"},
-}
-
 // ScopeFields classifies the fields of a scope. Only the name has an effect, and that cannot change.
 var ScopeFields = Fields[Scope]{
 	{Go: "Name", Name: "name"},

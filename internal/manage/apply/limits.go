@@ -66,15 +66,22 @@ var clientLimits = []limit[iam.Client]{
 
 func showsAllRoles(c iam.Client) bool { return !c.LimitRoles && len(c.TokenRoles) == 0 }
 
-var roleLimits = []limit[iam.Role]{
-	switchLimit("second_factor", func(r iam.Role) bool { return r.SecondFactor }),
-	switchLimit("protected", func(r iam.Role) bool { return r.Protected }),
-}
+var (
+	roleLimits  = limitsIn(iam.RoleFields)
+	groupLimits = limitsIn(iam.GroupFields)
+)
 
-var groupLimits = []limit[iam.Group]{
-	switchLimit("protected", func(g iam.Group) bool { return g.Protected }),
-	switchLimit("require_second_person", func(g iam.Group) bool { return g.SecondPerson }),
-	{"max_membership", "0", func(old, next iam.Group) bool { return old.MaxMembership != 0 && next.MaxMembership == 0 }},
+// limitsIn returns the switches and times of a table that restrict while they are set.
+func limitsIn[R any](table iam.Fields[R]) (limits []limit[R]) {
+	noLimit := map[iam.Direction]string{iam.IsRestriction: "false", iam.IsEndTime: "0"}
+
+	for _, f := range table {
+		if none, isLimit := noLimit[f.Is.Direction]; isLimit {
+			isSet := func(row R) bool { return !f.IsSameIn(&row, new(R)) }
+			limits = append(limits, limit[R]{f.Name, none, func(old, next R) bool { return isSet(old) && !isSet(next) }})
+		}
+	}
+	return limits
 }
 
 var providerLimits = []limit[iam.Provider]{

@@ -10,24 +10,28 @@ import (
 	"github.com/keystone-auth/keystone/internal/manage/resource"
 )
 
-func (in *incomingBatch) group(id iam.ID, g api.ImportGroup) fsm.ImportedGroup {
+// GroupOptions returns a group that has only the iam.GroupOptions of a row. Its managers have the source's IDs.
+func GroupOptions(g api.ImportGroup) iam.Group {
 	row := iam.Group{
-		ID:          id,
-		Name:        resource.GroupName(g.Name),
-		Description: g.Description,
-		ExternalID:  g.ExternalID,
-		Provisioned: g.Provisioned,
-		Protected:   g.Protected,
-		CreatedAt:   iam.TimeOf(g.CreatedAt),
-		UpdatedAt:   iam.TimeOf(g.UpdatedAt),
+		Protected:     g.Protected,
+		AllowRequests: g.AllowRequests,
+		SecondPerson:  g.RequireSecondPerson,
+		MaxMembership: g.MaxMembership,
 	}
 
-	row.AllowRequests, row.SecondPerson, row.MaxMembership = g.AllowRequests, g.RequireSecondPerson, g.MaxMembership
 	for _, text := range g.ManagerIDs {
 		if managers, err := iam.ParseID(text); err == nil { // an invalid ID is ignored, like an ID that no group has
 			row.ManagedBy = append(row.ManagedBy, managers)
 		}
 	}
+	return row
+}
+
+func (in *incomingBatch) group(id iam.ID, g api.ImportGroup) fsm.ImportedGroup {
+	row := GroupOptions(g)
+	row.ID, row.Name, row.Description = id, resource.GroupName(g.Name), g.Description
+	row.ExternalID, row.Provisioned = g.ExternalID, g.Provisioned
+	row.CreatedAt, row.UpdatedAt = iam.TimeOf(g.CreatedAt), iam.TimeOf(g.UpdatedAt)
 
 	noResource := ""
 	in.noteKept(iam.ImportGroup, id, iam.TidyWords(&row.Description, &noResource, &row.CreatedAt, &row.UpdatedAt, in.now))

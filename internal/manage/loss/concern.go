@@ -119,7 +119,7 @@ func (f *concernFinder) noteRole(id iam.ID) {
 func (f *concernFinder) noteGroup(id iam.ID) {
 	reduce := func(g *iam.Group) {
 		g.Description, g.UpdatedAt, g.Version = "", 0, 0
-		g.ManagedBy, g.AllowRequests, g.SecondPerson, g.MaxMembership = nil, false, false, 0
+		iam.GroupOptions.Clear(g)
 	}
 	if differs(id, f.before.Group, f.after.Group, reduce) {
 		f.rights = true
