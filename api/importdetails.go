@@ -49,6 +49,8 @@ type UserDetails struct {
 	DisabledUntil time.Time `json:"disabled_until,omitzero"`
 	// Whether the user can use only the applications that name one of their roles or groups.
 	Outsider bool `json:"is_outsider,omitempty"`
+	// Whether the user is a robot, which has only API keys. This can't change later.
+	Robot bool `json:"is_robot,omitempty"`
 	// The key of the user's organization: its name, or the source's ID for it. An unknown organization is created. An empty text means none.
 	// If the field is absent, the user stays where they are. Nobody is moved out of a disabled organization.
 	Organization *string `json:"organization,omitzero"`

@@ -163,6 +163,8 @@ type Introspection struct {
 	OrgID string `json:"org_id,omitzero"`
 	// The name of the person's organization. Absent if they belong to none.
 	OrgName string `json:"org_name,omitzero"`
+	// True for the API key of a robot: an account that is no person. Absent otherwise.
+	IsRobot bool `json:"is_robot,omitzero"`
 
 	// The key or certificate that the token is bound to. For a key, `jkt` is the SHA-256 thumbprint of the key that signs DPoP proofs (RFC
 	// 9449 §6). For a certificate, `x5t#S256` is the SHA-256 thumbprint of the client's TLS certificate (RFC 8705 §3.2).
@@ -308,4 +310,5 @@ type Verified struct {
 	Roles    []string `json:"roles,omitzero"`
 	OrgID    string   `json:"org_id,omitzero"`   // The ID of the person's organization. Absent if they belong to none.
 	OrgName  string   `json:"org_name,omitzero"` // The name of the person's organization. Absent if they belong to none.
+	IsRobot  bool     `json:"is_robot,omitzero"` // True for the API key of a robot.
 }

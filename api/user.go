@@ -30,6 +30,9 @@ type CreateUserRequest struct {
 	MustChangePassword bool `json:"must_change_password,omitzero"`
 	// When the account stops working. If this field is absent, the account does not expire.
 	ExpiresAt *time.Time `json:"expires_at,omitzero"`
+	// Set to true to create a robot: an account that has only API keys, each for one API. It has no email address or
+	// password, is an outsider, and does not get the default role. This can't change later.
+	IsRobot bool `json:"is_robot,omitzero"`
 	// Set to true for an account of a load test. Its sign-ins and tokens are left out of the analytics, but not out of the audit log. This
 	// requires the scope admin:cluster and a username that begins with "bench-". Renaming the account makes it an ordinary one.
 	LoadTest bool `json:"load_test,omitzero"`
@@ -96,6 +99,7 @@ type User struct {
 	// Whether the person can use only the applications that name one of their roles or groups, in `allowed_roles`, `allowed_groups` or
 	// `admit`. By default, an account that is created with an invitation to groups is an outsider.
 	IsOutsider bool `json:"is_outsider,omitzero"`
+	IsRobot    bool `json:"is_robot,omitzero"` // Whether the account is a robot, which has only API keys.
 	// The name of the organization that the account belongs to. Absent if there is none.
 	Organization string `json:"organization,omitzero"`
 

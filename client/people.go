@@ -23,7 +23,7 @@ type UserQuery struct {
 	Number, PerPage          int
 
 	Invited, HasPassword, HasSecondFactor *bool
-	HasAccess, Suspended, Outsider        *bool
+	HasAccess, Suspended, Outsider, Robot *bool
 
 	// Email and Username must match as a whole, in any case of letters. An empty text finds nobody. Nodes before 0.10.0
 	// ignore both.
@@ -54,7 +54,7 @@ func (q UserQuery) encode() string {
 	for name, flag := range map[string]*bool{
 		"is_active": q.Active, "is_verified": q.Verified, "is_locked": q.Locked, "has_access": q.HasAccess, "is_suspended": q.Suspended,
 		"is_invited": q.Invited, "has_password": q.HasPassword, "has_second_factor": q.HasSecondFactor,
-		"is_outsider": q.Outsider,
+		"is_outsider": q.Outsider, "is_robot": q.Robot,
 	} {
 		if flag != nil {
 			v.Set(name, strconv.FormatBool(*flag))

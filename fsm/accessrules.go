@@ -126,7 +126,7 @@ func revokeExchangedTokens(tx *store.Tx, m Meta, user iam.ID, c iam.Client) {
 // signOutOf ends a user's sessions and API keys at the clients. It also notifies clients that are recorded only in a browser session.
 func signOutOf(tx *store.Tx, m Meta, user iam.ID, clients []iam.Client) {
 	removeAPIKeys(tx, user, func(k iam.APIKey) bool {
-		spared := m.inferred && k.InDoubtSince != 0
+		spared := (m.inferred && k.InDoubtSince != 0) || tx.IsRobot(user)
 		return !spared && slices.ContainsFunc(clients, func(c iam.Client) bool { return c.ClientID == k.ClientID })
 	})
 

@@ -179,7 +179,7 @@ func noteOwnerActive(tx *store.Tx, m Meta, k iam.APIKey) {
 		return
 	}
 	var more iam.Activity
-	if u, ok := tx.User(k.Owner); ok && seen(m, &u, &more) {
+	if u, ok := tx.User(k.Owner); ok && !u.Robot && seen(m, &u, &more) {
 		touchUser(tx, u)
 		countUserActivity(tx, m, u.LoadTest, more)
 	}

@@ -174,6 +174,9 @@ func applyAndFollow(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 		if err := checkOrganizations(tx, m, cmd, before, changes); err != nil {
 			return err
 		}
+		if err := checkRobots(tx, cmd, changes); err != nil {
+			return err
+		}
 
 		markRules(tx, m, before, changes)
 		noteOutsiders(tx, changes)

@@ -34,6 +34,7 @@ func changeClient(tx *store.Tx, m Meta, old iam.Client, n *iam.Client, c clientC
 		revoked, signsOut = endClientAccess(tx, m, old, n, c)
 	}
 
+	endRobotKeysAt(tx, m, old, *n, c)
 	tx.PutClient(*n)
 	if signsOut {
 		ended = endSessionsOfClient(tx, m, n.ClientID)

@@ -69,6 +69,7 @@ func changeUser(tx *store.Tx, m Meta, old, next iam.User, c cause) iam.User {
 		endLostLogins(tx, m, old, next, c.signsOutAs)
 	}
 
+	endKeysOfRobot(tx, old, next)
 	tx.PutUser(next)
 
 	if exists && c.has(m, applicationsEnd) {

@@ -196,7 +196,9 @@ func removeCredentials(tx *store.Tx, m Meta, owner iam.ID, of iam.CredentialType
 		if kind, _ := access.KindOfCredential(of); m.suspendsKeys && kind.Restore == access.RestoreSuspends {
 			return
 		}
-		removeAPIKeys(tx, owner, func(k iam.APIKey) bool { return k.Type() == of })
+		removeAPIKeys(tx, owner, func(k iam.APIKey) bool {
+			return k.Type() == of && !access.KeyOutlasts(&tx.Reader, k, event)
+		})
 	case iam.TypeSSHKey:
 		removeMatchingSSHKeys(tx, m, owner, func(iam.SSHKey) bool { return true })
 	}

@@ -196,7 +196,7 @@ const ownerOutranksMaker = "owner_outranks_maker"
 // could not give. Otherwise a help desk could make a key for everybody, and wait until somebody joins Finance.
 func endOutgrownKeys(tx *store.Tx, m Meta, before *store.Reader, user iam.ID) {
 	keys := slices.DeleteFunc(tx.MadeFor(user), func(made iam.MadeCredential) bool { return !isKey(made) })
-	if len(keys) == 0 {
+	if len(keys) == 0 || tx.IsRobot(user) { // a customer's production must not stop because it got a role
 		return
 	}
 

@@ -160,7 +160,7 @@ func checkImportedRole(r ImportedRole) error {
 
 func checkImportedUser(r ImportedUser) error {
 	u := r.User
-	if err := checkUser(u); err != nil {
+	if err := cmp.Or(checkUser(u), checkImportedRobot(r)); err != nil {
 		return err
 	}
 	if err := checkImportedHash("password_hash", u.PasswordHash, r.Hash); err != nil {

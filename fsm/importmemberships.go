@@ -219,7 +219,7 @@ func (b *importing) giveDefaultRole(u *iam.User, rolesChanged bool, rec *iam.Imp
 
 	rec.DefaultRole = given.standard
 	subject := access.Resolve(&b.tx.Reader, *u)
-	if subject.Holds(iam.ScopeReadProfile) && subject.Holds(iam.ScopeWriteProfile) {
+	if u.Robot || (subject.Holds(iam.ScopeReadProfile) && subject.Holds(iam.ScopeWriteProfile)) {
 		return
 	}
 

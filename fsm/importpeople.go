@@ -87,6 +87,8 @@ func (b *importing) refusesUser(row ImportedUser, old iam.User, rec iam.Imported
 		return true
 	case rec.Source != "" && old.ID.IsZero():
 		return refuse("", "id", deletedHereReason)
+	case !old.ID.IsZero() && old.Robot != row.User.Robot:
+		return refuse("", "is_robot", "can't change: a person never becomes a robot, and a robot never a person")
 	case (row.User.Superuser || old.Superuser) && !b.batch.Superusers:
 		return refuse("", "is_superuser", "only a superuser or the operator may import superusers"+superuserAdvice)
 	case b.whyOrganizationIsUnclear(row, rec) != "":
@@ -190,7 +192,8 @@ func (b *importing) takeBelongings(old, u iam.User, row ImportedUser, rec *iam.I
 	if (apps || factors || links || keys || office) && outcome == iam.ImportUnchanged {
 		outcome = iam.ImportUpdated
 	}
-	if iam.Unusable(u.PasswordHash) && outcome != iam.ImportUnchanged && !(row.TellsLinks && len(b.tx.LinksOf(u.ID)) > 0) {
+	lacksPassword := iam.Unusable(u.PasswordHash) && !u.Robot
+	if lacksPassword && outcome != iam.ImportUnchanged && !(row.TellsLinks && len(b.tx.LinksOf(u.ID)) > 0) {
 		b.note("password_hash", UnusableHashNote)
 	}
 

@@ -137,7 +137,7 @@ func beginAssigningPosix(tx *store.Tx, toFed bool) bool {
 
 // assignPosix gives an owner an identity, if it needs one and has none.
 func assignPosix(tx *store.Tx, state iam.PosixState, owner posixOwner) {
-	if !state.Assigns || (owner.fed && !state.AssignsToFed) {
+	if !state.Assigns || (owner.fed && !state.AssignsToFed) || tx.IsRobot(owner.id) {
 		return
 	}
 	if p, usable := owner.row(tx); usable && p.Name == "" {

@@ -46,6 +46,7 @@ func settleUser(tx *store.Tx, m Meta, old iam.User, u *iam.User) {
 		writers |= iam.AtCreation
 	}
 	iam.UserFields.Protect(&old, u, writers)
+	u.Outsider = u.Outsider || u.Robot
 	u.LoadTest = u.LoadTest && (old.ID.IsZero() || u.Username == old.Username)
 
 	followOrganization(tx, old, u)
@@ -72,6 +73,7 @@ func checkUser(u iam.User) error {
 		u.Hold.Check(),
 		checkMemberships(u),
 		u.CheckProfile(),
+		u.CheckRobot(),
 	} {
 		if err != nil {
 			return err
@@ -187,7 +189,8 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	if err := unchanged(c.IfVersion, old.Version); err != nil {
 		return nil, err
 	}
-	if old.Hold == iam.HoldLockedDown && c.User.Active && !c.EndsLockDown && !m.Version.Predates(iam.LockDownStays) {
+	isRecovered := c.EndsLockDown || old.Robot // the lock-down has ended all credentials of a robot
+	if old.Hold == iam.HoldLockedDown && c.User.Active && !isRecovered && !m.Version.Predates(iam.LockDownStays) {
 		return nil, iam.StillLockedDown()
 	}
 	u := c.User
@@ -272,6 +275,9 @@ func keepAnAdmin(tx *store.Tx, m Meta, old, u iam.User) error {
 func administers(tx *store.Tx, u iam.User) bool {
 	u.ExpiresAt = 0 // the callers judge an end themselves
 	if access.StatusOfAccount(u, 0) != access.Admitted || access.OrganizationIsDisabled(&tx.Reader, u.Organization) {
+		return false
+	}
+	if u.Robot {
 		return false
 	}
 

@@ -75,7 +75,8 @@ func (c *DisableInactive) apply(tx *store.Tx, m Meta) (any, error) {
 	settings, _ := tx.Settings()
 	u := old
 	u.Active, u.Hold = false, iam.HoldDisabled
-	if !old.Active || old.Fed || old.LastUse() >= settings.InactiveBefore(m.At) || checkChange(tx, m, old, u) != nil {
+	isExempt := old.Fed || old.Robot
+	if !old.Active || isExempt || old.LastUse() >= settings.InactiveBefore(m.At) || checkChange(tx, m, old, u) != nil {
 		return false, nil
 	}
 	if !m.Version.Predates(iam.KeysCountAsActivity) && usedKeySince(tx, u.ID, settings.InactiveBefore(m.At)) {

@@ -23,7 +23,8 @@ import (
 //	users_by_external        SHA-256 of the external id, user id → user id
 //	users_by_directory_name  organization's id if there is one, folded name in the directory → id
 //	users_by_group           group id, user id → user id
-//	users_by_condition       role or group id, user id → user id, if the membership has an end or a provider
+//	users_by_condition       role or group id, user id → user id, if the membership has an end or a provider;
+//	                         iam.RobotsMark, user id → user id, for each robot
 //	users_by_end             time, user id → user id, until the user was signed out for it
 //	tickets                  purpose, user id → iam.Ticket
 //	tickets_by_digest        SHA-256 of the ticket, or HMAC of its short code → purpose, user id

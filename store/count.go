@@ -32,7 +32,7 @@ type Counts struct {
 	Bytes int64
 }
 
-// Counts counts rows. It reads one field of every user, so callers cache the result.
+// Counts counts rows, apart from those of robots. It reads one field of every user, so callers cache the result.
 func (r *Reader) Counts() (c Counts) {
 	meta, err := r.meta()
 	if err != nil {
@@ -44,7 +44,6 @@ func (r *Reader) Counts() (c Counts) {
 		into   *int
 		bucket string
 	}{
-		{&c.Users, users.bucket},
 		{&c.Clients, clients.bucket},
 		{&c.Roles, roles.bucket},
 		{&c.Scopes, scopes.bucket},
@@ -54,6 +53,7 @@ func (r *Reader) Counts() (c Counts) {
 		*t.into = int(meta.Rows[t.bucket])
 	}
 
+	c.Users = r.PeopleCount()
 	c.Sessions = max(0, r.SessionCount()-r.sessionsKeptOverGap(meta))
 	c.Bytes = r.file.Size()
 	if err := countActive(r, &c.ActiveUsers); err != nil {
@@ -63,9 +63,10 @@ func (r *Reader) Counts() (c Counts) {
 }
 
 func countActive(r *Reader, n *int) error {
+	hasRobots := r.HasRobots()
 	return r.bucket(users.bucket).each(func(_, data []byte) error {
-		const active = 9
-		if fieldOfRow(data, active).isTrue() {
+		const active, robot = 9, 2310
+		if fieldOfRow(data, active).isTrue() && !(hasRobots && fieldOfRow(data, robot).isTrue()) {
 			*n++
 		}
 		return nil

@@ -107,6 +107,9 @@ func conditionKeys(u *iam.User) [][]byte {
 	if u.OwningDirectory != "" {
 		conditional = slices.Clone(u.Roles)
 	}
+	if u.Robot {
+		conditional = append(conditional, iam.RobotsMark)
+	}
 
 	for _, t := range u.Memberships {
 		if t.Until != 0 || !t.Provider.IsZero() {

@@ -73,17 +73,6 @@ func (r *Reader) UsersByExternalID(key string, most int) []iam.User {
 // Users returns up to most users after the given id, in the order of ids; the zero id begins.
 func (r *Reader) Users(after iam.ID, most int) []iam.User { return users.page(r, start(after), most) }
 
-// UsersAt returns up to most users in the order of ids, without the first skipped ones, whose rows it does not read.
-func (r *Reader) UsersAt(skipped, most int) []iam.User {
-	var after []byte
-	c := r.bucket(users.bucket).cursor()
-	for k, _ := c.First(); k != nil && skipped > 0; k, _ = c.Next() {
-		after = k
-		skipped--
-	}
-	return users.page(r, after, most)
-}
-
 // UsersWithRole returns up to most holders of the role.
 func (r *Reader) UsersWithRole(role iam.ID, most int) []iam.User {
 	return users.under(r, "users_by_role", role[:], most)

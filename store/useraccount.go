@@ -11,6 +11,7 @@ import (
 type Account struct {
 	active, verified, mustConfirm, noPassword bool
 	outsider, fed, blocked, leftDirectory     bool
+	robot                                     bool
 
 	suspendedBy            iam.Doubt
 	lockedUntil, expiresAt iam.Time
@@ -50,6 +51,8 @@ func (a *Account) set(key uint64, v cborValue) {
 		a.leftDirectory = v.isTrue()
 	case 1180:
 		a.suspendedBy = iam.Doubt(v.field(1).number)
+	case 2310:
+		a.robot = v.isTrue()
 	}
 }
 
@@ -60,6 +63,7 @@ func (a *Account) User() iam.User {
 		Verified:        a.verified,
 		MustConfirm:     a.mustConfirm,
 		Outsider:        a.outsider,
+		Robot:           a.robot,
 		Fed:             a.fed,
 		Blocked:         a.blocked,
 		LeftDirectory:   a.leftDirectory,

@@ -120,6 +120,7 @@ func userQuery(x *engine.Exchange, q *engine.List) (accounts.UserQuery, error) {
 		{"is_locked", &find.Locked},
 		{"is_invited", &find.Invited},
 		{"is_outsider", &find.Outsider},
+		{"is_robot", &find.Robot},
 		{"has_password", &find.HasPassword},
 		{"has_second_factor", &find.HasSecondFactor},
 	} {

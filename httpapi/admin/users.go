@@ -83,6 +83,7 @@ func (a *API) userRoutes() []engine.Route {
 						Schema: isTrue,
 					},
 					{Name: "is_outsider", Text: "Only outsiders (`true`) or only the others (`false`).", Schema: isTrue},
+					{Name: "is_robot", Text: "Only robots (`true`) or only people (`false`).", Schema: isTrue},
 					{Name: "is_locked", Text: "Only locked users (`true`) or only unlocked users (`false`).", Schema: isTrue},
 					{
 						Name:   "is_invited",
@@ -273,6 +274,7 @@ func (a *API) createUser(ctx context.Context, x *engine.Exchange, r api.CreateUs
 		MustChangePassword: r.MustChangePassword,
 		ExpiresAt:          iam.ExpiryOf(r.ExpiresAt),
 		LoadTest:           r.LoadTest,
+		Robot:              r.IsRobot,
 	}, x.Caller.Permissions())
 	if err != nil {
 		return api.User{}, err

@@ -38,6 +38,7 @@ func UserIn(r *store.Reader, now iam.Time, u iam.User) api.User {
 		IsVerified:         u.Verified,
 		IsSuperuser:        u.Superuser,
 		IsOutsider:         u.Outsider,
+		IsRobot:            u.Robot,
 		Roles:              []string{},
 		Scopes:             []string{},
 		LastLogin:          TimeOrNull(u.LastLogin),

@@ -35,7 +35,7 @@ func (m Moment) settings() iam.Settings {
 // Occasion is why somebody wants to be admitted.
 type Occasion uint8
 
-// The occasions. The table rulesAt says how they differ.
+// The occasions. The table rulesAt says how they differ. Those before TokenUse need a sign-in, which no robot has.
 const (
 	FirstFactor         Occasion = iota // the first factor of a login was right, and a second one may follow
 	NewLogin                            // all factors are verified, and a session is to be opened
@@ -43,7 +43,7 @@ const (
 	ImportedSession                     // a refresh token of another system is redeemed
 	TokenUse                            // an access token is presented, or a service asks what the user may do
 	Delegation                          // an access token of one client is exchanged for, or forwarded to, another
-	KeyUse                              // an API key of a person is made or presented
+	KeyUse                              // an API key of a user is made or presented
 	ExpiredFeedTokenUse                 // an access token with RightsAfterDeadline is presented
 )
 
@@ -147,6 +147,8 @@ func Admit(m Moment, e Entry) Decision {
 		return ProviderWithdrawn
 	case rules.owner && OwnerOf(m.State, u).Withdrawn():
 		return OwnerWithdrawn
+	case u.Robot && e.Occasion < TokenUse:
+		return NoFirstFactor
 	case u.LeftDirectory:
 		return LeftDirectory
 	case own != Admitted:
@@ -154,6 +156,8 @@ func Admit(m Moment, e Entry) Decision {
 	case e.LapsesAt(m.State) <= m.Now:
 		return OwnerUnconfirmed
 	case rules.lockout && u.LockedAt(m.Now):
+		return UserLocked
+	case u.Robot && u.LockedUntil >= iam.LockedByAdministrator: // that lock ends a person's keys instead
 		return UserLocked
 	case rules.confirmation && awaitsConfirmation(m, u):
 		return AddressUnconfirmed
@@ -203,7 +207,7 @@ func AdmitToClient(r *store.Reader, u iam.User, client *iam.Client, s Strength) 
 	switch {
 	case !isAssigned(r, u, client):
 		return NotAssigned
-	case !client.SecondFactor || s.multiFactor():
+	case !client.SecondFactor || s.multiFactor() || u.Robot:
 		return Admitted
 	case HasSecondFactor(r, u.ID):
 		return SecondFactorRequired

@@ -52,6 +52,9 @@ func KeyOfUserEnded(m Moment, k iam.APIKey, u iam.User) bool {
 	if k.Service {
 		return bindingChanged(m.State, k.Owner, k.Index)
 	}
+	if u.Robot {
+		return robotKeyEnded(m.State, k)
+	}
 
 	strength := LoginOfAPIKey(WithRemainingFactors(m, k)).Strength
 	if (k.Type() == iam.TypeAPIKey && k.Index < m.State.RuleMarks(iam.ID{}).APIKeys) || factorWasRequired(m.State, u, strength, k.Index) {
@@ -99,7 +102,7 @@ func HasApplicationOfKey(r *store.Reader, u iam.User, k iam.APIKey) bool {
 // APIKeyGraceEnd returns the end of the grace period for second factors, if the key will stop working then because a
 // person created it without a second factor. It returns 0 for all other keys, and outside of a grace period.
 func APIKeyGraceEnd(m Moment, k iam.APIKey) iam.Time {
-	if k.Service || LoginOfAPIKey(WithRemainingFactors(m, k)).multiFactor() {
+	if k.Service || m.State.IsRobot(k.Owner) || LoginOfAPIKey(WithRemainingFactors(m, k)).multiFactor() {
 		return 0
 	}
 	return m.settings().GracePeriodEnd(m.Now)
@@ -151,11 +154,14 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 		return err
 	}
 
-	if m.settings().NoPersonalKeys {
+	u, _ := m.State.User(k.Owner)
+	switch {
+	case u.Robot && (client == nil || !client.IsAPI()):
+		return iam.Invalid("application", "must be the client_id of an API, because each key of a robot is for one API")
+	case !u.Robot && m.settings().NoPersonalKeys:
 		return iam.Errorf(iam.Forbidden, "Personal API keys are turned off (KEYSTONE_PERSONAL_API_KEYS).")
 	}
 
-	u, _ := m.State.User(k.Owner)
 	login := LoginOfAPIKey(WithRemainingFactors(m, k))
 	switch Admit(m, Entry{Occasion: KeyUse, User: u, Client: client, Strength: login.Strength, earlier: login}) {
 	case Admitted:

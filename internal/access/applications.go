@@ -32,7 +32,9 @@ func ApplicationsOfUser(m Moment, u iam.User) []Application {
 // ApplicationsAssigned returns the applications whose rules allow a person, whatever the state of the account.
 func ApplicationsAssigned(r *store.Reader, u iam.User) []Application {
 	held := CurrentHeldIDs(r, u)
-	return applicationsOf(r, Resolve(r, u), func(c *iam.Client) bool { return opens(c, u.Outsider, held) })
+	return applicationsOf(r, Resolve(r, u), func(c *iam.Client) bool {
+		return (!u.Robot || c.IsAPI()) && opens(c, u.Outsider, held)
+	})
 }
 
 // ApplicationsOfGroup returns the applications that somebody can use who is only in this group and has no role of their own.

@@ -49,10 +49,11 @@ func EndsWithFeed(r *store.Reader, u iam.User, client *iam.Client) bool {
 }
 
 // withoutLocalAdministration removes a fed person's rights over Keystone, unless the center has named them an
-// administrator. Otherwise a site could add them to a group or role, and give it such rights later.
+// administrator. Otherwise a site could add them to a group or role, and give it such rights later. A robot never has them.
 func withoutLocalAdministration(r *store.Reader, u iam.User, roles []Role) []Role {
 	namedByCenter := func(role Role) bool { return u.FedAdmin && role.Name == iam.RoleAdmin && u.Has(role.ID) }
-	if !u.Fed || len(u.Memberships) == 0 || slices.ContainsFunc(roles, namedByCenter) {
+	mayAdminister := !u.Fed || len(u.Memberships) == 0 || slices.ContainsFunc(roles, namedByCenter)
+	if mayAdminister && !u.Robot {
 		return roles
 	}
 

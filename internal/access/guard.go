@@ -204,7 +204,7 @@ func (a *Actor) obstacleTo(rule actionRule, t Target) *obstacle {
 	}
 
 	if o == nil {
-		o = a.needsSecondPerson(rule.action, t)
+		o = cmp.Or(isOnlyForPeople(rule.action, t), a.needsSecondPerson(rule.action, t))
 	}
 	return o.within(rule)
 }

@@ -245,6 +245,10 @@ func IsNamedAsManager(r *store.Reader, u iam.User) bool { return len(namedAsMana
 // namedAsManager returns the groups that name one of the user's groups in managed_by. most limits the results for each
 // of the user's groups.
 func namedAsManager(r *store.Reader, u iam.User, most int) (managed []iam.ID) {
+	if u.Robot {
+		return nil
+	}
+
 	_, groups := currentHoldings(r, u)
 	for _, m := range groups {
 		managed = append(managed, r.GroupsManagedBy(m.ID, most)...)

@@ -9,7 +9,7 @@ import (
 )
 
 // An outsider enters only the applications that name one of their roles or groups. Everybody else also enters the
-// applications that are not limited.
+// applications that are not limited. A robot is an outsider that enters only APIs.
 
 // NeedsNoName tells whether a person may use a client that names none of their roles and groups. It reads nothing, so
 // token checks can ask it first.
@@ -26,11 +26,17 @@ func opens(c *iam.Client, outsider bool, held []iam.ID) bool {
 // isAssigned tells whether a client allows the user. Being a superuser does not count: that is about Keystone, not
 // about applications.
 func isAssigned(r *store.Reader, u iam.User, c *iam.Client) bool {
+	if u.Robot && !c.IsAPI() {
+		return false
+	}
 	return NeedsNoName(c, u.Outsider) || opens(c, u.Outsider, CurrentHeldIDs(r, u))
 }
 
 // Opens tells whether the subject's roles and groups are enough to use a client.
 func (s *Subject) Opens(c *iam.Client) bool {
+	if s.User.Robot && !c.IsAPI() {
+		return false
+	}
 	return NeedsNoName(c, s.User.Outsider) ||
 		slices.ContainsFunc(s.Roles, func(role Role) bool { return c.Names(role.ID) }) ||
 		slices.ContainsFunc(s.Groups, func(m Membership) bool { return c.Names(m.ID) })

@@ -34,6 +34,10 @@ func isSecondFactor(kind iam.FactorKind) bool { return kind != iam.FactorRecover
 
 // NeedsSecondFactor tells whether the settings, a role, the center or a reset require a second factor of the user.
 func NeedsSecondFactor(r *store.Reader, u iam.User) bool {
+	if u.Robot {
+		return false
+	}
+
 	settings, _ := r.Settings()
 	return u.FedFactor || u.AwaitsFactor || settings.RequiresSecondFactor(r.Now()) || rolesNeedSecondFactor(r, u)
 }

@@ -68,7 +68,7 @@ func (d Decision) Explain(m Moment, u iam.User, client *iam.Client) Verdict {
 }
 
 func mustSetUpFactor(r *store.Reader, u iam.User, client *iam.Client) bool {
-	if client != nil && client.ChecksPasswords() { // DescribePasswords explains these
+	if u.Robot || (client != nil && client.ChecksPasswords()) { // DescribePasswords explains the second case
 		return false
 	}
 
@@ -84,6 +84,7 @@ func asSelfService(v Verdict) Verdict {
 // missingCredential returns Admitted unless a person needs a credential that only somebody else can give them.
 func missingCredential(r *store.Reader, u iam.User) Decision {
 	switch {
+	case u.Robot:
 	case !hasFirstFactor(r, u):
 		return NoFirstFactor
 	case NeedsFactorCode(r, u):

@@ -92,6 +92,11 @@ func (d Decision) word(m Moment, u iam.User, client *iam.Client) Verdict {
 func (d Decision) wordingFor(m Moment, u iam.User) wording {
 	w := wordings[d]
 	switch {
+	case d == UserDisabled && u.Robot && (u.Hold == iam.HoldLockedDown || IsOffboarded(m.State, u)):
+		return wording{
+			Stopped, "keys revoked", "The robot was locked down or off-boarded, which has revoked its API keys.",
+			"Enable it, and create new keys.",
+		}
 	case d == UserDisabled && u.Hold == iam.HoldLockedDown:
 		return wording{
 			Stopped, "locked down", "The account is locked down, because it may be stolen.",

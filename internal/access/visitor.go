@@ -2,8 +2,8 @@ package access
 
 import "github.com/keystone-auth/keystone/internal/iam"
 
-// isVisitor tells whether the user is an outsider whom no organization looks after.
-func isVisitor(u iam.User) bool { return u.Outsider && u.Organization.IsZero() }
+// isVisitor tells whether the user is a person and an outsider whom no organization looks after.
+func isVisitor(u iam.User) bool { return u.Outsider && u.Organization.IsZero() && !u.Robot }
 
 // AccountEndWith returns when an account ends if the user's membership of a role or group is to last until that time.
 // A visitor's account that ends together with the membership is extended with it.

@@ -17,6 +17,10 @@ func AdmitToWebsite(client *iam.Client) Decision {
 // AdmitWithStrongestLogin decides as if the user had proven every factor that is required, and had set up any that is
 // missing. "access explain" and dry runs use it. client may be nil.
 func AdmitWithStrongestLogin(m Moment, u iam.User, client *iam.Client) Decision {
+	if u.Robot { // which presents a key instead
+		return Admit(m, Entry{Occasion: KeyUse, User: u, Client: client})
+	}
+
 	u.Ownership.ConfirmedAt = m.Now // by a sign-in at the owner
 	decision := Admit(m, Entry{Occasion: NewLogin, User: u, Client: client, Strength: Strength{ACR: iam.ACRPasskey}})
 	if decision == Admitted && lostEveryProvider(m.State, u) { // there is no way to sign in

@@ -13,6 +13,8 @@ type RuleMarks struct {
 	KeyBound   uint64 `cbor:"6,keyasint,omitempty"` // of a client: DPoP was required
 	CertBound  uint64 `cbor:"7,keyasint,omitempty"` // of a client: its certificate was required
 	SetupLinks uint64 `cbor:"8,keyasint,omitempty"` // of a user or client: it could not create setup links
+	// RobotKeys is when an API was created or last locked down, if there were robots then.
+	RobotKeys uint64 `cbor:"2310,keyasint,omitempty"`
 	// PasswordRemovedAt is when a user's password was last removed. No import brings back a password from before.
 	PasswordRemovedAt Time `cbor:"740,keyasint,omitempty"`
 	// ProtectedUntil is how long a user stays protected after a service has ended their protected membership, or a name after a

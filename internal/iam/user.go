@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// User is a person who logs in. Usernames and e-mails are unique without regard to letter case.
+// User is a person who logs in, or a robot. Usernames and e-mails are unique without regard to letter case.
 type User struct {
 	ID           ID     `cbor:"1,keyasint"`
 	Username     string `cbor:"2,keyasint"`
@@ -85,6 +85,8 @@ type User struct {
 	Ownership Ownership `cbor:"270,keyasint,omitzero"`
 	// Organization is the one that the account belongs to, or zero; see InOrganization.
 	Organization ID `cbor:"350,keyasint,omitzero"`
+	// Robot says that the account is no person, and has only API keys; see CheckRobot. It never changes.
+	Robot bool `cbor:"2310,keyasint,omitempty" since:"13"`
 
 	// Fed says that this is a site, and the account comes from its center; see WithLocalPart.
 	Fed          bool `cbor:"190,keyasint,omitempty"`

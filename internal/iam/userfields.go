@@ -124,6 +124,10 @@ var UserFields = Fields[User]{
 	{Go: "Blocked", By: BySite, Is: restriction(func(u *User) *bool { return &u.Blocked })},
 	{Go: "SitePassword", By: BySite, Is: plain(func(u *User) *bool { return &u.SitePassword })},
 	{Go: "Provisioner", Is: plain(func(u *User) *string { return &u.Provisioner })},
+	{
+		Go: "Robot", Name: "is_robot", By: AtCreation, Audit: "user.robot_created",
+		Is: plain(func(u *User) *bool { return &u.Robot }),
+	},
 	{Go: "LoadTest", By: AtCreation, Is: plain(func(u *User) *bool { return &u.LoadTest })},
 
 	{Go: "ID", By: AtCreation, Is: plain(func(u *User) *ID { return &u.ID })},

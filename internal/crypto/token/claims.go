@@ -60,6 +60,7 @@ type Claims struct {
 	Proven        bool
 	APIKey        bool // they stand for an API key, and were in no token
 	Outsider      bool // as in iam.User; never in a token, and added like EmailVerified
+	Robot         bool // as Outsider
 	EmailVerified bool // never read from a token; whoever knows the person adds it
 	ShowsEmail    bool // Email and EmailVerified are written into the token, as Keycloak does
 }

@@ -34,7 +34,7 @@ type UserQuery struct {
 	Locked       *bool
 
 	HasPassword, HasSecondFactor, Invited *bool
-	Outsider                              *bool
+	Outsider, Robot                       *bool
 	HasAccess, Suspended                  *bool
 
 	After []byte // continue after this position in the order …
@@ -147,6 +147,10 @@ type finder struct {
 // fitsAccount checks the conditions that a store.Account decides.
 func (q UserQuery) fitsAccount(u iam.User) bool {
 	is := func(want *bool, got bool) bool { return want == nil || *want == got }
+	isAboutPeople := cmp.Or(q.HasPassword, q.HasSecondFactor, q.Verified) != nil
+	if !is(q.Robot, u.Robot) || (u.Robot && isAboutPeople) {
+		return false
+	}
 	return is(q.Active, u.ShownAsActive()) && is(q.Suspended, u.Suspended()) && is(q.Outsider, u.Outsider) &&
 		is(q.HasPassword, !iam.Unusable(u.PasswordHash))
 }
@@ -183,7 +187,7 @@ func (f *finder) prepare(r *store.Reader) error {
 		r.EachUserAt(f.named(r), f.consider)
 	}
 
-	state := cmp.Or(f.Active, f.Verified, f.Locked, f.Suspended, f.Outsider, f.HasPassword,
+	state := cmp.Or(f.Active, f.Verified, f.Locked, f.Suspended, f.Outsider, f.Robot, f.HasPassword,
 		f.HasSecondFactor, f.Invited, f.HasAccess)
 	f.filtered = byName || f.Search != "" || f.filter.Members != nil || f.Role != "" || state != nil ||
 		f.Order == store.UsersByName

@@ -36,7 +36,8 @@ func (s *Service) applyHold(t Target, u *iam.User, c UserChange) UserChange {
 // keepLockDown refuses to enable a locked-down user. fsm.UpdateUser does so too, but it doesn't see a lock-down that
 // is recorded in the audit log alone.
 func (s *Service) keepLockDown(was, u iam.User, c UserChange) error {
-	if u.Active && !c.EndsLockDown && s.holdOf(was) == iam.HoldLockedDown {
+	isRecovered := c.EndsLockDown || u.Robot // the lock-down has ended all credentials of a robot
+	if u.Active && !isRecovered && s.holdOf(was) == iam.HoldLockedDown {
 		return iam.StillLockedDown()
 	}
 	return nil

@@ -27,7 +27,7 @@ type NewUser struct {
 	WithoutPassword    bool // its person is to be invited
 	MustChangePassword bool
 	ExpiresAt          iam.Time
-	LoadTest           bool // see iam.User
+	LoadTest, Robot    bool // see iam.User
 }
 
 // mayRegister refuses those who register where the cluster's settings do not let them.
@@ -53,6 +53,9 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 		}
 	}
 	n.Username, n.Email, n.Password = login.NormalUsername(typed.Line(n.Username)), typed.Email(n.Email), secret.Normal(n.Password)
+	if n.Robot {
+		n = n.asRobot()
+	}
 	given, err := s.Login.RolesToGive(n.Roles)
 	if iam.CodeOf(err) == iam.ValidationError && err != nil { // the role may have been made on another node a moment ago
 		if err := s.State.CatchUp(ctx); err != nil {
@@ -81,6 +84,7 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 		Roles:        given,
 		Groups:       groups,
 		Organization: organization,
+		Robot:        n.Robot,
 	}
 	if err := s.mayCreate(by, n, asked); err != nil {
 		return iam.User{}, 0, err
@@ -116,6 +120,7 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 		ID: iam.NewID(), Username: n.Username, Email: n.Email, PasswordHash: hash, Profile: profile, Holder: s.holderOf(n, by),
 		Active: true, Verified: n.Verified && !n.Self, Roles: given, Groups: groups, MustConfirm: n.Self && s.Login.Settings().Registration == iam.RegistrationVerified,
 		MustChangePassword: n.MustChangePassword, ExpiresAt: n.ExpiresAt, LoadTest: n.LoadTest, Organization: organization,
+		Robot: n.Robot,
 	}})
 	if err != nil {
 		return iam.User{}, 0, err
@@ -128,6 +133,15 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 		s.Welcome(origin, user)
 	}
 	return user, res.Index, err
+}
+
+// asRobot leaves out what a new person gets by default.
+func (n NewUser) asRobot() NewUser {
+	n.WithoutPassword = true
+	if n.Roles == nil {
+		n.Roles = []string{}
+	}
+	return n
 }
 
 // organizationNamed catches up before it refuses a name, which may have been created on another node a moment ago.
@@ -145,6 +159,9 @@ func (s *Service) organizationNamed(ctx context.Context, name string) (id iam.ID
 
 // mayCreate asks the guard if an administrator creates the account. Otherwise it gets nothing but the default role.
 func (s *Service) mayCreate(by iam.Permissions, n NewUser, u iam.User) error {
+	if n.Robot && access.MayAttempt(by, access.AdministerUser) != nil {
+		return iam.Errorf(iam.Forbidden, "To create a robot, you need the scope %s.", iam.ScopeAdminUsers)
+	}
 	if n.LoadTest && !by.Grants(iam.ScopeAdminCluster) {
 		return iam.Errorf(iam.Forbidden, "To create an account for a load test, you need the scope %s.", iam.ScopeAdminCluster)
 	}
@@ -185,6 +202,10 @@ func (s *Service) check(n NewUser, nameIsAssigned bool) []error {
 		wrong = append(wrong, iam.Invalid("email", "is needed, because this server requires new accounts to confirm their email address").Breaks(iam.RuleEmail))
 	}
 	switch {
+	case n.Robot && n.Password != "":
+		wrong = append(wrong, iam.Invalid("password", iam.NotForRobots))
+	case n.Robot:
+		wrong = append(wrong, (&iam.User{Robot: true, Email: n.Email, MustChangePassword: n.MustChangePassword}).CheckRobot())
 	case !n.WithoutPassword:
 		wrong = append(wrong, s.policy().Check("password", n.Password, n.Username, n.Email))
 	case n.Password != "" || n.MustChangePassword:

@@ -112,6 +112,8 @@ func (r *row) set(field, value string) {
 		u.OrganizationTitle = cmp.Or(optional(value), u.OrganizationTitle, &value)
 	case fieldOutsider:
 		u.Outsider = r.readBool(field, value)
+	case fieldRobot:
+		u.Robot = r.readBool(field, value)
 	case fieldMemberOf:
 		r.memberOf, provided = append(r.memberOf, memberOfCell(value)...), fieldGroups
 	case fieldActive:

@@ -48,6 +48,7 @@ const (
 	fieldOrganization = "organization"
 	fieldOrgTitle     = "organization_title"
 	fieldOutsider     = "is_outsider"
+	fieldRobot        = "is_robot"
 	fieldID           = "id"
 	fieldAttributes   = "attributes"
 )
@@ -78,6 +79,7 @@ var synonyms = []struct{ field, clear, vague string }{
 	},
 	{fieldOrgTitle, "organizationtitle organisationtitle", "organizationname organisationname orgname orgtitle tenantname"},
 	{fieldOutsider, "isoutsider", ""},
+	{fieldRobot, "isrobot", ""},
 	{fieldActive, "isactive active enabled isenabled accountenabled status accountstatus aktiv actif activo", ""},
 	{
 		fieldDisabled, "isdisabled disabled accountdisabled inactive deactivated blocked isblocked blockcredential blocksignin locked islocked " +

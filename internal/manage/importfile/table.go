@@ -220,7 +220,7 @@ func (r *row) refuseShortRow(lacking []column) {
 		switch {
 		case c.field == fieldOrganization:
 			r.refuseOrganization(reason)
-		case c.field == fieldOutsider, c.field != "" && slices.Contains(restrictionFields, c.field):
+		case c.field == fieldOutsider, c.field == fieldRobot, c.field != "" && slices.Contains(restrictionFields, c.field):
 			r.refuseReadable(iam.FieldError{Field: c.field, Message: reason})
 		}
 	}

@@ -272,15 +272,20 @@ func (p *partialBatch) refusesUsername(u api.ImportUser) bool {
 }
 
 func (p *partialBatch) completeUser(u *api.ImportUser) {
-	u.Roles = append(slices.Clone(u.Roles), p.defaultRole)
+	id, _ := iam.ParseID(u.ID)
+	stored, exists := p.storedUser(id)
+	u.Robot = u.Robot || stored.Robot
+
+	u.Roles = slices.Clone(u.Roles)
+	if !u.Robot {
+		u.Roles = append(u.Roles, p.defaultRole)
+	}
 	for i, name := range u.Roles {
 		if role, found := p.role(name); found {
 			u.Roles[i] = role.Name
 		}
 	}
 
-	id, _ := iam.ParseID(u.ID)
-	stored, exists := p.storedUser(id)
 	if exists {
 		p.keepOmitted(u, stored)
 	}

@@ -18,6 +18,7 @@ func bindUser(d direction, details *api.UserDetails, u *iam.User) {
 	bindDetail(d, nil, &details.PasswordLost, &u.PasswordLost)
 	bindDetail(d, nil, &details.MustChangePassword, &u.MustChangePassword)
 	bindDetail(d, nil, &details.Outsider, &u.Outsider)
+	bindDetail(d, nil, &details.Robot, &u.Robot)
 }
 
 // ImportPlainUserFields copies the plain fields of imported details into a user.

@@ -166,7 +166,7 @@ func Status(r *store.Reader, now iam.Time) api.SiteStatus {
 		AsOf:                 dateOrNull(term.AsOf),
 		ValidUntil:           dateOrNull(term.ValidUntil),
 		People:               center.Applied.People,
-		LocalPeople:          max(0, r.UserCount()-center.Applied.People),
+		LocalPeople:          max(0, r.PeopleCount()-center.Applied.People),
 		SharesPasskeys:       term.SharesPasskeys,
 		Restored:             center.Behind,
 		ClientsWithoutSecret: []string{},

@@ -8,6 +8,10 @@ import (
 
 // selectedUntil tells whether any of a user's memberships selects them for the site, and when the last of these ends; 0 = never.
 func (s *selection) selectedUntil(u iam.User) (until iam.Time, selected bool) {
+	if u.Robot {
+		return 0, false
+	}
+
 	for _, id := range slices.Concat(u.Roles, u.Groups) {
 		if !s.selecting[id] {
 			continue

@@ -60,7 +60,7 @@ func (e *examination) checkPeople(r *store.Reader) {
 	if active == 0 {
 		e.report(noAdmin)
 	}
-	if r.UserCount() <= len(admins) && r.ProviderCount() == 0 {
+	if r.PeopleCount() <= len(admins) && r.ProviderCount() == 0 {
 		e.report(noPeople)
 	}
 
@@ -93,7 +93,9 @@ func administrators(r *store.Reader) map[iam.ID]iam.User {
 
 	admins := map[iam.ID]iam.User{}
 	for _, u := range found {
-		admins[u.ID] = u
+		if !u.Robot {
+			admins[u.ID] = u
+		}
 	}
 	return admins
 }

@@ -48,7 +48,8 @@ func (s *Jobs) inactiveUsers(before iam.Time) (inactive []iam.ID, err error) {
 	beforeAtSites := before.Truncate(24 * time.Hour)
 	look := func(at store.UserAt) bool {
 		u := at.User()
-		if u.Active && !u.Fed && u.LastUse() < before && state.SitePerson(u.ID).LastSignIn() < beforeAtSites {
+		mayBeDisabled := u.Active && !u.Fed && !u.Robot
+		if mayBeDisabled && u.LastUse() < before && state.SitePerson(u.ID).LastSignIn() < beforeAtSites {
 			inactive = append(inactive, u.ID)
 		}
 		done = u.LastLogin >= before || len(inactive) == expireSteps

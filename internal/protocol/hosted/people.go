@@ -81,6 +81,7 @@ func (s *Site) People(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 		Order:        store.UsersByName,
 		Search:       iam.Fold(search),
 		Organization: a.organization.Name,
+		Robot:        new(false),
 		Skip:         (number - 1) * peoplePerPage,
 		Most:         peoplePerPage,
 	})

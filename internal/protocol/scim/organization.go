@@ -43,12 +43,12 @@ func (c Caller) findsByName(u iam.User) bool {
 // visibleMembers returns those of the given people and groups that are not hidden from the caller.
 func (c Caller) visibleMembers(r *store.Reader, ids []iam.ID) []iam.ID {
 	if !c.hasOrganization() {
-		return ids
+		return r.WithoutRobots(slices.Clone(ids))
 	}
 
 	return slices.DeleteFunc(slices.Clone(ids), func(id iam.ID) bool {
 		if u, exists := r.User(id); exists {
-			return !c.sees(u.Organization)
+			return u.Robot || !c.sees(u.Organization)
 		}
 
 		_, shown := c.entryOf(r, id)

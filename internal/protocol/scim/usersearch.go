@@ -59,14 +59,14 @@ func (s *userSearch) list(r *store.Reader) error {
 	skipped, most := s.found.query.Start-1, s.found.query.Count
 
 	var page []iam.User
-	total := r.UserCount()
+	total := r.PeopleCount()
 	if s.caller.hasOrganization() {
-		ids := r.MembersOf(s.caller.organization.ID, iam.ID{}, math.MaxInt)
+		ids := r.WithoutRobots(r.MembersOf(s.caller.organization.ID, iam.ID{}, math.MaxInt))
 		total = len(ids)
 		ids = ids[min(skipped, total):]
 		page = usersOf(r, ids[:min(most, len(ids))])
 	} else {
-		page = r.UsersAt(skipped, most)
+		page = r.PeopleAt(skipped, most)
 	}
 
 	s.found.total = skipped
@@ -147,6 +147,10 @@ func (s *userSearch) scan(ctx context.Context, readPage userPages) error {
 }
 
 func (s *userSearch) addIfMatching(r *store.Reader, u iam.User) {
+	if u.Robot {
+		return
+	}
+
 	o := s.service.plainUserObject(s.caller, u)
 	if s.testsGroups {
 		s.service.addGroups(o, r, s.caller, u, s.groups)

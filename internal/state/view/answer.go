@@ -64,6 +64,9 @@ func appendOpening(dst []byte, c *token.Claims) []byte {
 		dst = appendText(dst, iam.OrgIDClaim, c.Organization.ID)
 		dst = appendText(dst, iam.OrgNameClaim, c.Organization.Name)
 	}
+	if c.Robot {
+		dst = append(dst, `,"is_robot":true`...)
+	}
 	return appendBinding(dst, c.Binding)
 }
 

@@ -200,6 +200,7 @@ func (m *memory) describePerson(to claims.Destination, r *store.Reader, c *token
 	c.Username, c.Email, c.EmailVerified, c.Roles, c.Superuser = v.Username, v.Email, v.EmailVerified, v.Roles, v.Superuser
 	c.Mapped, c.ShowsEmail = token.MembersOf(v.ByName), v.ShowsEmail
 	c.Outsider, c.Organization = s.User.Outsider, v.Organization
+	c.Robot = s.User.Robot
 }
 
 func (m *memory) isThirdParty(clientID string) bool {
