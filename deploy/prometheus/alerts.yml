@@ -8,6 +8,7 @@ groups:
           or (keystone_attention_findings > 0 and keystone_attention_findings offset 4m > 0))
         for: 1m
         annotations:
+          manual: /docs/guide/run/monitor.html#how-keystone-asks-for-help
           summary: "Keystone needs attention. {{ $labels.code }}"
           description: Keystone has raised an alert at /health/attention. Open the console, or run keystone doctor on each node.
       - alert: KeystoneNodeDown
@@ -15,6 +16,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/recover.html#replace-a-failed-node
           summary: "{{ $labels.instance }} does not answer."
           description: A cluster of three keeps working without this node, but stops if a second node fails. Check the node's log and start it again.
       - alert: KeystoneDown
@@ -26,6 +28,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/run/troubleshoot.html#a-node-does-not-start
           summary: No node answers.
           description: Either all nodes are down, or Prometheus cannot reach them. If you set KEYSTONE_METRICS_TOKEN or ALLOWED_HOSTS, check its scrape settings.
       - alert: KeystoneNoLeader
@@ -33,6 +36,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/run/recover.html#most-nodes-are-down-but-will-come-back
           summary: No node knows a leader.
           description: Nobody can log in, and nothing can be revoked. A majority of the nodes must run and reach each other on their cluster port.
       - alert: KeystoneNodeWithoutLease
@@ -40,12 +44,14 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/run/troubleshoot.html#requests-return-503
           summary: "{{ $labels.instance }} has no lease from the leader."
           description: The node cannot reach the leader, or its clock jumps. Requests to it wait or are refused.
       - alert: KeystoneDiskFull
         expr: keystone_disk_full == 1
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/run/size.html#disk-space
           summary: The disk of {{ $labels.instance }} is full.
           description: The node cannot store changes. Free some disk space, and it continues automatically.
       - alert: KeystoneDiskSlow
@@ -53,6 +59,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/run/size.html#hardware-requirements
           summary: The disk of {{ $labels.instance }} is too slow or does not respond.
           description: Check or replace the disk. The other nodes take over if they are healthy.
       - alert: KeystoneLeaderStalled
@@ -60,6 +67,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/run/troubleshoot.html#requests-return-503
           summary: The leader {{ $labels.instance }} cannot save changes.
           description: Check the load and the disks of all nodes.
       - alert: KeystoneNodeCannotCatchUp
@@ -67,6 +75,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/run/troubleshoot.html#a-node-falls-behind-or-its-state-differs
           summary: A node cannot catch up with the leader {{ $labels.instance }}.
           description: Run keystone cluster status to find the node, then read its log.
       - alert: KeystoneLogLinesDropped
@@ -74,6 +83,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/troubleshoot.html#a-log-with-gaps
           summary: The log of {{ $labels.instance }} is incomplete.
           description: The program that reads the log is too slow or has ended.
       - alert: KeystoneClusterPortBlocked
@@ -81,6 +91,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/run/checklist.html#network
           summary: Connections between {{ $labels.instance }} and the other nodes work in only one direction.
           description: Allow the cluster port in both directions in the firewall.
       - alert: KeystoneDiskFilling
@@ -88,17 +99,20 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/size.html#disk-space
           summary: "{{ $labels.instance }} has less than 1 GB of disk left."
       - alert: KeystoneClockJumps
         expr: increase(keystone_clock_jumps_total[15m]) > 0
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/start/install.html#synchronize-the-clocks
           summary: The clock of {{ $labels.instance }} jumped.
           description: Leases depend on the clock. Synchronize the clocks with NTP, and check whether something suspends the machine.
       - alert: KeystoneDateUnconfirmed
         expr: keystone_date_unconfirmed == 1
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/reference/clocks.html#the-date-has-moved-ahead
           summary: The date of {{ $labels.instance }} has moved ahead by four weeks or more.
           description: If the date is right, run keystone cluster confirm-date. If not, correct the clocks within a week, before Keystone deletes expired data.
       - alert: KeystoneClockDrifts
@@ -106,6 +120,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/start/install.html#synchronize-the-clocks
           summary: The clock of {{ $labels.instance }} differs from the other nodes by {{ $value | humanizeDuration }}.
           description: At two seconds, the node refuses requests. Synchronize the clocks. Without a time server, run keystone init --time local on every machine.
       - alert: KeystoneRenewalDue
@@ -113,6 +128,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/monitor.html#renewals
           summary: "A renewal of the kind {{ $labels.kind }} is due by {{ $value | humanizeTimestamp }}."
           description: keystone doctor names what expires, and says how to renew it.
       - alert: KeystoneLagging
@@ -120,11 +136,13 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/troubleshoot.html#a-node-falls-behind-or-its-state-differs
           summary: "{{ $labels.instance }} is {{ $value }} entries behind."
       - alert: KeystoneElections
         expr: increase(keystone_raft_transitions_total{to="candidate"}[1h]) > 5
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/reference/machines.html#elections
           summary: "{{ $labels.instance }} keeps calling elections."
           description: The network between the nodes loses packets, or a disk takes seconds to write.
       - alert: KeystoneLoginsRefused
@@ -132,6 +150,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/reference/machines.html#when-a-crowd-arrives
           summary: "{{ $labels.instance }} refuses sign-ins, because it cannot hash passwords fast enough."
           description: Add processors or nodes. If the sign-ins are an attack, tighten the rate limits.
       - alert: KeystoneErrors
@@ -139,12 +158,14 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/troubleshoot.html#requests-return-503
           summary: "{{ $labels.instance }} could not answer token requests."
       - alert: KeystoneSlowTokenChecks
         # One slow check is no reason to wake anybody, but a stalled node delays every check that arrives meanwhile.
         expr: increase(keystone_token_checks_slow_total[5m]) >= 10
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/troubleshoot.html#why-was-this-request-refused
           summary: "{{ $labels.instance }} took more than 250 ms for ten or more token checks."
           description: The node was overloaded, or had to wait for the leader. Run keystone token refusals to see when, and whose checks were slow.
       - alert: KeystoneSlowRevocations
@@ -152,6 +173,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/reference/machines.html#slow-links
           summary: Revocations take {{ $value | humanizeDuration }} to take effect on every node.
           description: A node is slow or gone, and each revocation waits until its lease has ended.
       - alert: KeystoneCertificateExpires
@@ -159,6 +181,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/certificates.html#renew-a-certificate
           summary: The certificate of the API of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           description: Its files were not replaced, or a renewal by ACME fails. See the log of the node, which says why.
       - alert: KeystoneBackupOld
@@ -166,6 +189,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/reference/backups.html#schedule-backups
           summary: The last scheduled backup was made {{ $value | humanizeDuration }} ago.
           description: The leader makes the backups. Its log says why they fail. If you make them less than once a day, raise the limit of this alert.
       - alert: KeystoneBackupNeverSucceeded
@@ -173,6 +197,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/reference/backups.html#schedule-backups
           summary: "Backups are scheduled, but none has succeeded."
           description: The log of the leader says why. Every voter needs the schedule and a folder that it can write to.
       - alert: KeystoneBackupNotScheduled
@@ -181,6 +206,7 @@ groups:
         for: 1d
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/backup.html#daily-backups-and-their-retention
           summary: "No node has a backup schedule or a continuous backup."
           description: Set KEYSTONE_BACKUP_DIR or KEYSTONE_CONTINUOUS_BACKUP. Remove this alert if you make backups in another way.
       - alert: KeystoneMailFails
@@ -190,12 +216,14 @@ groups:
           or (min_over_time(keystone_mail_server_failing[10m]) > 0 and keystone_mail_server_failing offset 10m)
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/mail.html#emails-are-not-sent
           summary: "{{ $labels.instance }} could not send emails."
           description: People are missing password resets and sign-in codes. The log has the answer of the mail server.
       - alert: KeystoneSMSFails
         expr: increase(keystone_sms_failed_total[30m]) > 0
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/people/factors.html#codes-by-email-and-sms
           summary: "{{ $labels.instance }} could not send text messages."
           description: People are missing sign-in codes. Check the service at KEYSTONE_SMS_URL.
       - alert: KeystoneWebhookFails
@@ -203,6 +231,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/reference/events.html#webhooks
           summary: "{{ $value }} webhooks or receivers of shared signals do not accept events."
           description: Delivery is retried. See keystone webhook list and the log of the leader.
       - alert: KeystoneLogoutFails
@@ -210,6 +239,7 @@ groups:
         for: 35m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/connect/web-and-mobile.html#tell-applications-when-somebody-signs-out
           summary: "An application does not accept logout tokens."
           description: People who sign out stay signed in there. See the log of the leader.
       - alert: KeystoneFileDescriptors
@@ -217,11 +247,13 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/size.html#hardware-requirements
           summary: "{{ $labels.instance }} runs out of file descriptors."
       - alert: KeystoneDataDamaged
         expr: keystone_damaged_copies > 0
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/recover.html#a-node-found-damaged-data
           summary: "{{ $labels.instance }} found damaged data and set it aside."
           description: The node heals by itself. Run keystone doctor, which says whether its disk is at fault, and whether you can delete the damaged-* folders in its data folder.
       - alert: KeystoneCompactionOverdue
@@ -229,6 +261,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/run/erase.html#when-data-is-gone
           summary: "{{ $labels.instance }} has not erased deleted data from its files in time."
           description: Run keystone cluster compact, which says what is wrong. The usual cause is too little free disk space.
       - alert: KeystoneNotHealing
@@ -236,6 +269,7 @@ groups:
         for: 15m
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/reference/backups.html#most-nodes-are-damaged
           summary: "{{ $labels.instance }} is still waiting for a new copy of the data."
           description: The other nodes need a majority without it. See the recovery guide.
       - alert: KeystoneFeedEnding
@@ -243,18 +277,21 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/sites/operate.html#deliver-feeds
           summary: The feed of this site expires in {{ $value | humanizeDuration }}.
           description: More than half of the feed's lifetime has passed. Import a new feed, or restore the link to the center.
       - alert: KeystoneFeedExpired
         expr: min by (job) (keystone_site_feed_left_seconds) < 0
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/reference/sites.html#after-a-feed-has-expired
           summary: The feed of this site has expired.
           description: Users and applications from the center are refused. Import a new feed, or restore the link.
       - alert: KeystoneClockBehindFeed
         expr: keystone_site_feed_age_seconds < -3600
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/sites/operate.html#a-wrong-clock
           summary: The clock of {{ $labels.instance }} is behind the date of its feed.
           description: Users and applications from the center are refused. Correct the clock.
       - alert: KeystoneSiteLinkDown
@@ -262,6 +299,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/sites/operate.html#deliver-feeds
           summary: This site does not reach its center.
           description: The center's revocations don't reach this site. keystone site status says why. Raise the time of this alert if the link is often down.
       - alert: KeystoneSitesEnding
@@ -269,6 +307,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
+          manual: /docs/guide/sites/operate.html#see-which-sites-need-attention
           summary: "{{ $value }} sites are past half of their feed's lifetime."
           description: keystone doctor names them. Bring them a new feed, or repair their link.
       - alert: KeystoneSitesExpired
@@ -276,6 +315,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/sites/operate.html#see-which-sites-need-attention
           summary: The feeds of {{ $value }} sites have expired.
           description: These sites refuse this cluster's users. keystone doctor names them. Bring them a new feed, or retire those that are gone.
       - alert: KeystoneSitesPaused
@@ -283,5 +323,6 @@ groups:
         for: 15m
         labels: {severity: critical}
         annotations:
+          manual: /docs/guide/sites/recover.html#after-a-restore-of-the-center
           summary: "{{ $value }} sites get no feeds since this cluster was restored."
           description: Repeat any revocations that were made after the backup, then run keystone site resume for each site.
