@@ -108,7 +108,7 @@ func TestContinuousBackupSurvivesCrashes(t *testing.T) {
 	s := newSite(t, inParallel(t), 3)
 	server := testpostgres.New(t)
 	s.backUpContinuously(server.Database(t))
-	if out := s.anyMachine().run("keystone cluster join-command"); !strings.Contains(out, "KEYSTONE_CONTINUOUS_BACKUP_FILE") {
+	if out := s.anyMachine().run("keystone cluster join-command"); !strings.Contains(out, "keystone_continuous_backup_file") {
 		t.Error("keystone cluster join-command does not name the setting")
 	}
 

@@ -60,11 +60,12 @@ secret. The printed line starts with a space, so most shells don't save the line
 				return errors.New("no node of the cluster answers: see keystone cluster status")
 			}
 
+			from, _ := config.NodeSources(cmd.Flags()) // c comes from them
+			steps := joinStepsOf(from, c)
+
+			steps.tellBefore(cmd.ErrOrStderr())
 			fmt.Fprintln(cmd.OutOrStdout(), joinLine(secrets, addresses, joinFlags(c)))
-			if c.Node.ContinuousBackup.Connect != nil {
-				fmt.Fprintf(cmd.ErrOrStderr(), "Give the new machine %s_FILE too. Otherwise the continuous backup stops whenever that machine leads.\n",
-					config.ContinuousBackup().Env)
-			}
+			steps.tellAfter(cmd.ErrOrStderr())
 
 			adviseIfURLOnOneMachine(ctx, cmd.ErrOrStderr(), c, status.Nodes)
 			return nil

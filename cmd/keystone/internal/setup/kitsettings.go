@@ -38,7 +38,28 @@ var (
 // file, or nothing.
 func KitSettings(flags *pflag.FlagSet, c config.Config) func() (map[string]string, string) {
 	from, _ := config.OpenSources(flags, os.Environ()) // c was loaded from them
-	values := map[string]string{}
+	values, secretsDigest := portableSettings(from, c)
+
+	return func() (map[string]string, string) { // the shared address and certificates change without a restart
+		current := maps.Clone(values)
+		current[sharedAddressKey] = machine.ConfiguredSharedAddress(c.File)
+		digest := sha256.New()
+		fmt.Fprintf(digest, "%q %x", current, secretsDigest)
+
+		for _, name := range fileSettings {
+			content, _ := os.ReadFile(current[name]) // a file that is gone changes the digest too
+			digest.Write(content)
+		}
+
+		digestKitFolders(digest, current)
+		return current, hex.EncodeToString(digest.Sum(nil))
+	}
+}
+
+// portableSettings returns the settings that another machine needs to run a node like this one, and a digest of the
+// secrets among them.
+func portableSettings(from config.Sources, c config.Config) (values map[string]string, secretsDigest []byte) {
+	values = map[string]string{}
 	secrets := sha256.New()
 	for _, s := range config.Settings {
 		v, _ := from.Find(s)
@@ -65,22 +86,7 @@ func KitSettings(flags *pflag.FlagSet, c config.Config) func() (map[string]strin
 			values[name] = net.JoinHostPort(ownHost, portOf(address))
 		}
 	}
-
-	secretsDigest := secrets.Sum(nil)
-	return func() (map[string]string, string) { // the shared address and certificates change without a restart
-		current := maps.Clone(values)
-		current[sharedAddressKey] = machine.ConfiguredSharedAddress(c.File)
-		digest := sha256.New()
-		fmt.Fprintf(digest, "%q %x", current, secretsDigest)
-
-		for _, name := range fileSettings {
-			content, _ := os.ReadFile(current[name]) // a file that is gone changes the digest too
-			digest.Write(content)
-		}
-
-		digestKitFolders(digest, current)
-		return current, hex.EncodeToString(digest.Sum(nil))
-	}
+	return values, secrets.Sum(nil)
 }
 
 func absoluteOrEmpty(path string) string {

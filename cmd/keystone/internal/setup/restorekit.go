@@ -32,7 +32,6 @@ type KitRestore struct {
 	kit      *backup.Kit
 	settings map[string]string // the settings for which firstSteps has no field
 	files    []plannedFile     // the configuration comes last
-	carried  []string          // keys in the configuration that a join line does not pass on
 
 	unapplied string // the restored file of KEYSTONE_APPLY
 }
@@ -229,7 +228,7 @@ func (r *KitRestore) takeAddresses(*cobra.Command) error {
 func (r *KitRestore) refuseLivingCluster(cmd *cobra.Command) error {
 	if r.sharedText != "" && r.shared.Answers(cmd.Context(), portOf(r.http)) {
 		return fmt.Errorf("another machine has the shared address %s, so nothing was changed. Stop all nodes of the old cluster first. "+
-			"To practice a restore, add --force-new-cluster", r.shared.Prefix.Addr())
+			"To practice a restore, run keystone backup verify --kit", r.shared.Prefix.Addr())
 	}
 	return nil
 }
@@ -253,9 +252,6 @@ func (r *KitRestore) planFiles(cmd *cobra.Command) {
 		}
 
 		fmt.Fprintf(&lines, "%s: %s\n", s.Key(), strconv.Quote(value))
-		if s.Flag != "tls" && s.Flag != "http-insecure" {
-			r.carried = append(r.carried, s.Key())
-		}
 	}
 
 	if dropIn.Len() > 0 && r.config == config.PackagedFile {
@@ -312,13 +308,13 @@ func (r *KitRestore) tellNextSteps(cmd *cobra.Command, c config.Config) {
 		return
 	}
 
-	flags := joinFlags(c)
-	fmt.Fprintf(out, "Then run this command on each of the other machines. It contains the cluster secret, so copy the leading space too:\n\n%s\n\n",
-		joinLine([]secret.ClusterSecret{r.kit.Secret}, []string{c.Node.Advertise}, flags))
+	from, _ := config.OpenSources(new(pflag.FlagSet), []string{config.FileVariable + "=" + r.config}) // c comes from it
+	steps := joinStepsOf(from, c)
 
-	if len(r.carried) > 0 {
-		cli.PrintWrapped(out, "", "Give the other machines these settings too, with the files that they name: "+strings.Join(r.carried, ", ")+".")
-	}
+	steps.tellBefore(out)
+	fmt.Fprintf(out, "Then run this command on each of the other machines. It contains the cluster secret, so copy the leading space too:\n\n%s\n\n",
+		joinLine([]secret.ClusterSecret{r.kit.Secret}, []string{c.Node.Advertise}, joinFlags(c)))
+	steps.tellAfter(out)
 
 	fmt.Fprintln(out, "If the addresses have changed, update your DNS or the setting KEYSTONE_PUBLIC_URL.")
 }
