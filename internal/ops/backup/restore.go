@@ -56,6 +56,8 @@ type Restored struct {
 	NewClusterID string `json:"new_cluster_id"` // that of the backup, or a new one
 	NewEpoch     uint64 `json:"new_epoch"`
 	NewIndex     uint64 `json:"new_index"`
+
+	LastChange time.Time `json:"last_change,omitzero"` // before the restore
 }
 
 // Run restores the backup. It verifies the whole backup before the first change, and after an error the folder is
@@ -100,6 +102,7 @@ func (r *Restore) Run() (out Restored, err error) {
 
 	out.NewEpoch = state.epoch
 	out.NewIndex = state.index
+	out.LastChange = state.lastChange
 	out.ClockRepair = state.clock
 	out.Consequences = state.consequences
 	if err := r.Place(); err != nil {
@@ -117,6 +120,7 @@ func (r *Restore) Run() (out Restored, err error) {
 // revived describes a state that revive has prepared.
 type revived struct {
 	index, term, epoch uint64
+	lastChange         time.Time
 	clock              ClockRepair
 	consequences       Consequences
 }
@@ -130,6 +134,11 @@ func (r *Restore) revive(u *Unpacked, seed cluster.Seed, foreign bool) (out revi
 	defer func() { err = errors.Join(err, s.Close()) }()
 
 	s.SetClock(r.Now)
+
+	before, err := s.Meta()
+	if err != nil {
+		return out, err
+	}
 
 	if !r.ResetFutureDates {
 		if err := checkClock(s, r.Now(), maxAhead); err != nil {
@@ -176,7 +185,7 @@ func (r *Restore) revive(u *Unpacked, seed cluster.Seed, foreign bool) (out revi
 	err = s.View(func(reader *store.Reader) error {
 		e, _ := reader.Epoch()
 		ended.Undone = undone.Summarize(undone.All(reader))
-		out = revived{a.index, a.term, e.Number, clock, ended}
+		out = revived{a.index, a.term, e.Number, before.Time.Std(), clock, ended}
 		return nil
 	})
 	return out, errors.Join(err, s.Flush())

@@ -18,6 +18,16 @@ var lastAdminLeftText = text{
 	"keystone admin create --username NAME --email ADDRESS", "people/directories.html",
 }
 
+// HasUsableAdministrator tells whether somebody with administrative rights can sign in.
+func HasUsableAdministrator(r *store.Reader, now iam.Time) bool {
+	for _, u := range administrators(r) {
+		if access.HasAccess(r, u, now) && access.HasWayToSignIn(r, u) {
+			return true
+		}
+	}
+	return false
+}
+
 // checkLastAdministrator finds a leaver who keeps their access, because they are the last administrator. It also
 // warns if providers can shut out all administrators. Nothing prevents that, because it may be a rightful revocation.
 func (e *examination) checkLastAdministrator(r *store.Reader, admins map[iam.ID]iam.User) {

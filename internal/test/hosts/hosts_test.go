@@ -226,6 +226,7 @@ func TestThreeHosts(t *testing.T) {
 	watch := s.Watch("n")
 	s.begin()
 	token := s.use()
+	s.drill()
 	s.alone(watch)
 	s.move()
 	s.cut(token)
@@ -294,6 +295,13 @@ func (s *site) use() string {
 		}
 	}
 	return token
+}
+
+// drill restores a backup beside a running node.
+func (s *site) drill() {
+	s.shell(1, "mkdir stick && echo "+password+" > phrase")
+	s.shell(1, "keystone recovery-kit create stick/ship.kit --passphrase-file phrase && keystone backup copy stick")
+	s.shell(1, "keystone backup verify stick --kit stick/ship.kit --passphrase-file phrase --max-age 1h")
 }
 
 // alone proves that nothing was sent to anybody else, and then that the watch would have seen it.

@@ -135,71 +135,16 @@ func lockFor(cmd *cobra.Command, recipients []string, passphraseFile string, pla
 	return backup.ForPassphrase(passphrase)
 }
 
-func backupVerifyCommand() *cobra.Command {
-	var k keyFlags
-	cmd := cli.JSONFlag(&cobra.Command{
-		Use:   "verify FILE",
-		Short: "Check that a backup is complete and genuine",
-		Long: `Decrypts a backup and checks that it is intact. The check covers the checksums, every row and index, the whole audit
-log, and the hash of all the data. This needs no running node.
-
-If the cluster secret is available (from --kit, KEYSTONE_SECRET, KEYSTONE_SECRET_FILE, the node's keystone.yaml or the
-data folder), the command fails unless the backup can be restored with that secret.
-
-For the check, the command unpacks the backup into the folder TMPDIR. Only you can read the unpacked files.`,
-		Example: `  keystone backup verify monday.ksb --kit ship.kit
-  keystone backup verify monday.ksb --identity ./identity
-  keystone backup verify monday.ksb --passphrase-file ./passphrase --json`,
-		Args: cobra.ExactArgs(1),
-	})
-	config.AddFlags(cmd.Flags(), "config", "data")
-	k.add(cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		keys, err := k.keys(cmd, args[0])
-		if err != nil {
-			return err
-		}
-		secrets, err := k.secrets(cmd)
-		if err != nil {
-			return err
-		}
-		scratch, err := os.MkdirTemp("", "keystone-verify-*")
-		if err != nil {
-			return fmt.Errorf("the backup cannot be unpacked (%w). Set TMPDIR to a folder that has room", err)
-		}
-		defer func() { _ = os.RemoveAll(scratch) }()
-		report, err := backup.VerifyRestores(args[0], keys, scratch, secrets...)
-		if errors.Is(err, backup.ErrOtherSecret) {
-			return errors.Join(printBackup(cmd, args[0], report), err)
-		}
-		if err != nil {
-			return err
-		}
-		if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
-			defer fmt.Fprintln(cmd.ErrOrStderr(), verdictOnBackup(report))
-		}
-		return printBackup(cmd, args[0], report)
-	}
-	return acceptStdin(cmd)
-}
-
-func verdictOnBackup(r backup.Report) string {
-	if r.Signature != backup.SignatureGood {
-		return "The backup is complete and undamaged. To check that you can restore it, add --kit with your recovery kit, or run this command on a node."
-	}
-	if time.Until(r.Created) > time.Minute {
-		return "The backup is complete and undamaged, but is dated after this machine's clock. If the clock is right, a restore needs --reset-future-dates."
-	}
-	return "The backup is good: it is complete and undamaged, and a node of this cluster made it."
-}
-
 func printBackup(cmd *cobra.Command, file string, r backup.Report) error {
+	return cli.Present(cmd, r, table.Row{"backup", ""}, backupRows(file, r))
+}
+
+func backupRows(file string, r backup.Report) (rows []table.Row) {
 	encrypted := "no"
 	if r.Encrypted {
 		encrypted = "yes"
 	}
 
-	var rows []table.Row
 	for _, row := range [][2]any{
 		{"file", file},
 		{"made", r.Created.Format(time.RFC3339)},
@@ -226,7 +171,7 @@ func printBackup(cmd *cobra.Command, file string, r backup.Report) error {
 	if r.Later != nil {
 		rows = append(rows, table.Row{"later changes", r.Later.Changes}, table.Row{"known until", r.Later.KnownUntil.Format(time.RFC3339)})
 	}
-	return cli.Present(cmd, r, table.Row{"backup", ""}, rows)
+	return rows
 }
 
 // scheduledBackupFolder is the folder in this node's configuration, or else the one in the cluster's schedule.

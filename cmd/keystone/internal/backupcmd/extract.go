@@ -158,9 +158,13 @@ func parseUntil(text string, zone *time.Location) (time.Time, error) {
 }
 
 func tellExtracted(cmd *cobra.Command, out continuous.Extracted) {
-	w := cmd.ErrOrStderr()
-	fmt.Fprintf(w, "The last change in this backup is from %s.\n", formatLocalAndUTC(out.Created))
+	fmt.Fprintf(cmd.ErrOrStderr(), "The last change in this backup is from %s.\n", formatLocalAndUTC(out.Created))
+	warnOfExtract(cmd, out)
+}
 
+// warnOfExtract says what a restore of the extract would lack or undo.
+func warnOfExtract(cmd *cobra.Command, out continuous.Extracted) {
+	w := cmd.ErrOrStderr()
 	if out.Later != nil {
 		fmt.Fprintf(w, "Up to %s, %s took access away. A restore of this file gives none of it back until you say so.\n",
 			formatLocalAndUTC(out.Later.KnownUntil), plural.Count(out.Later.Changes, "later change", "later changes"))

@@ -94,7 +94,7 @@ func (k *keyFlags) openKit(cmd *cobra.Command) (err error) {
 		return nil
 	}
 
-	path, remove, err := spoolInput(cmd, k.kitFile)
+	path, remove, err := spoolInput(cmd, k.kitFile, "")
 	if err != nil {
 		return err
 	}

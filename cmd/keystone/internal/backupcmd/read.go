@@ -1,11 +1,7 @@
 package backupcmd
 
 import (
-	"cmp"
 	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -20,13 +16,9 @@ func AddReader(cmd *cobra.Command) admin.BackupReader {
 	var k keyFlags
 	k.add(cmd)
 	return func(file string, read func(access.Moment) error) error {
-		path, remove, err := spoolInput(cmd, file)
-		if err != nil {
-			return err
-		}
-		defer remove()
-
-		report, err := k.read(cmd, path, read)
+		report, err := withScratch(cmd, func(scratch string) (backup.Report, error) {
+			return k.read(cmd, file, scratch, read)
+		})
 		if err != nil {
 			return err
 		}
@@ -37,8 +29,13 @@ func AddReader(cmd *cobra.Command) admin.BackupReader {
 	}
 }
 
-// read removes its temporary copy even after Ctrl-C, because the copy is not encrypted.
-func (k *keyFlags) read(cmd *cobra.Command, file string, read func(access.Moment) error) (r backup.Report, err error) {
+func (k *keyFlags) read(
+	cmd *cobra.Command, file, scratch string, read func(access.Moment) error,
+) (r backup.Report, err error) {
+	if file, _, err = spoolInput(cmd, file, scratch); err != nil {
+		return r, err
+	}
+
 	keys, err := k.keys(cmd, file)
 	if err != nil {
 		return r, err
@@ -48,16 +45,5 @@ func (k *keyFlags) read(cmd *cobra.Command, file string, read func(access.Moment
 	if err != nil {
 		return r, err
 	}
-
-	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-
-	scratch, err := os.MkdirTemp("", "keystone-read-*")
-	if err != nil {
-		return r, fmt.Errorf("the backup cannot be unpacked (%w). Set TMPDIR to a folder that has room", err)
-	}
-	defer os.RemoveAll(scratch)
-
-	r, err = backup.Read(file, keys, scratch, secrets, read)
-	return r, cmp.Or(err, ctx.Err())
+	return backup.Read(file, keys, scratch, secrets, read)
 }

@@ -58,13 +58,14 @@ func streamFile(stdout io.Writer, create func(folder string) (path string, err e
 	return err
 }
 
-// spoolInput returns the path, or for cli.StreamName a temporary file with standard input. The caller must call remove.
-func spoolInput(cmd *cobra.Command, path string) (_ string, remove func(), err error) {
+// spoolInput returns the path, or for cli.StreamName a temporary file with standard input. The caller must call remove,
+// unless it names a folder that it removes.
+func spoolInput(cmd *cobra.Command, path, folder string) (_ string, remove func(), err error) {
 	if path != cli.StreamName {
 		return path, func() {}, nil
 	}
 
-	file, err := os.CreateTemp("", "standard-input-*")
+	file, err := os.CreateTemp(folder, "standard-input-*")
 	if err != nil {
 		return "", nil, fmt.Errorf("%w. Set TMPDIR to a folder that has room", err)
 	}
@@ -83,7 +84,7 @@ func acceptStdin(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.Long += "\n\nWith - as the FILE, the command reads the backup from standard input."
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		path, remove, err := spoolInput(cmd, args[0])
+		path, remove, err := spoolInput(cmd, args[0], "")
 		if err != nil {
 			return err
 		}
