@@ -151,8 +151,6 @@ func (b *importing) admitsAPIKey(id iam.ID, old, k iam.APIKey) bool {
 	case isLockedDown: // the key may be the intruder's, so it must not arrive after the lock-down either
 		b.remember(iam.Imported{Kind: iam.ImportAPIKey, ID: id, Here: k.ID})
 		b.skipAPIKey(id, "", "the key is skipped for good, because its owner is locked down")
-	case k.Owner.IsZero() && b.batch.Rehearsal && isNew: // a dry run has not stored the owner
-		b.done(iam.ImportAPIKey, id, iam.ImportCreated)
 	case KeyAwaitsOwner(&b.tx.Reader, k):
 		b.skipAPIKey(id, iam.RuleOwnerAwaited, "the key is skipped, because its owner is disabled, deleted or not imported")
 	case k.Owner.IsZero():

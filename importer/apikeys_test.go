@@ -16,7 +16,6 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/importer"
-	"github.com/keystone-auth/keystone/importer/draft"
 	"github.com/keystone-auth/keystone/importer/export"
 	"github.com/keystone-auth/keystone/importer/follow"
 	"github.com/keystone-auth/keystone/importer/mapping"
@@ -49,26 +48,15 @@ func (a *application) createShop() {
 }
 
 // answerAboutKeys drafts a mapping, expects a question about a table, and answers it.
-func (a *application) answerAboutKeys(table string) {
+func (a *application) answerAboutKeys(table string, moreAnswers ...string) {
 	a.Helper()
-	d, err := draft.Inspect(a.Context(), a.url, mapping.Mapping{})
-	a.check(err)
-
-	var text strings.Builder
-	a.check(d.WriteMapping(&text))
-	a.mapping, err = mapping.Parse([]byte(text.String()))
-	a.check(err)
-
-	if !strings.Contains(a.mapping.Profile.Suspected[table], "API keys") || strings.Contains(text.String(), oldKey("ann")) {
-		a.Fatalf("the draft must ask about %s, and show no key:\n%s", table, &text)
+	text := a.draftMapping()
+	if !strings.Contains(a.mapping.Profile.Suspected[table], "API keys") || strings.Contains(string(text), oldKey("ann")) {
+		a.Fatalf("the draft must ask about %s, and show no key:\n%s", table, text)
 	}
 
-	answers := map[string]mapping.Decision{table: {Values: []string{"shop"}}}
-	answered, err := draft.WithAnswers(a.Context(), a.url, a.mapping, []byte(text.String()), answers)
+	_, err := a.answer(text, append(moreAnswers, table+"=[shop]")...)
 	a.check(err)
-	a.mapping, err = mapping.Parse(answered)
-	a.check(err)
-	a.mapping.Profile.Confirmed = true
 }
 
 func (a *application) importKeys(change ...func(*importer.Options)) (counts importer.Counts, report string) {
@@ -201,12 +189,13 @@ func TestKeysOfLaravelSanctum(t *testing.T) {
 			('App\Models\User', 99, 'Orphan', '%s', '["*"]', NULL)`,
 		hashOfKey("ann"), hashOfKey("bob"), hashOfKey("admin"), hashOfKey("expired"), hashOfKey("orphan")))
 
-	a.answerAboutKeys("personal_access_tokens")
+	a.answerAboutKeys("personal_access_tokens", "personal_access_tokens.expiration=ignored")
 	if counts, report := a.importKeys(); counts.Created != 2 || counts.Refused != 0 || !strings.Contains(report, "orders/read") {
 		t.Fatalf("the import: %s", report)
 	}
 
-	a.expectSame(true, "after the import")
+	a.expectSame(false, "while a key lacks a scope")
+	a.change(follow.Polling, `UPDATE personal_access_tokens SET abilities = '["read:orders","admin:users"]' WHERE id = 2`)
 	for _, name := range []string{"admin", "expired", "orphan"} {
 		a.expectKey(false, "3|"+oldKey(name), name)
 	}

@@ -105,6 +105,9 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 	if err == nil {
 		err = send.pauseMissing(ctx, read)
 	}
+	if err == nil {
+		send.keyContext, err = newKeyContext(ctx, read)
+	}
 	if err != nil {
 		read.Disconnect(ctx)
 		return report, stopped(ctx, err)
@@ -173,6 +176,7 @@ type Sender struct {
 	deleted      map[*schema.Table][]string // see deleteRows
 	predecessors predecessors
 	Namesakes    Namesakes
+	keyContext   *keyContext
 
 	hasAnswered bool // a request to the cluster has succeeded
 
@@ -258,7 +262,7 @@ func (s *Sender) one(ctx context.Context, b *source.Batch) error {
 	if b.Request.Cursor != "" && tried {
 		var err error
 		b.Request.CountSignIns = b.Kind == schema.Users.Kind
-		if answer, err = s.Send(ctx, b.Request); err != nil {
+		if answer, err = s.sendOrTry(ctx, b.Request); err != nil {
 			return b.NameRefusedRow(err)
 		}
 	}
@@ -372,7 +376,8 @@ func (s *Sender) Send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 // arisesOnlyInDryRun tells whether a note arises only in a dry run, which has not stored the roles, scopes or groups that a row refers to.
 // The reader reports references that are broken in the source itself.
 func arisesOnlyInDryRun(n api.ImportNote) bool {
-	return n.Outcome != api.ImportRefused && slices.Contains([]string{"roles", "scopes", "groups", "parents", "allowed_groups"}, n.Field)
+	isReference := slices.Contains([]string{"roles", "scopes", "groups", "parents", "allowed_groups"}, n.Field)
+	return isReference && n.Outcome != api.ImportRefused && n.Kind != schema.APIKeys.Kind // see keyContext
 }
 
 // Refusal adds advice to an error of the cluster.

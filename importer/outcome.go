@@ -33,6 +33,8 @@ type Outcome struct {
 	StayedBehind []string `json:"stayed_behind,omitempty"`
 	// EmailOnly says that no column of a database is read as the username.
 	EmailOnly bool `json:"email_only,omitempty"`
+	// UnprovenKeys says what the run assumes about the API keys without evidence.
+	UnprovenKeys string `json:"unproven_keys,omitempty"`
 }
 
 // NotImported is the reason in Outcome.CannotSignIn for users whom the cluster does not have.
@@ -116,5 +118,6 @@ func (o *Outcome) addBatch(users int, sent []api.ImportUser, answer api.ImportRe
 // DescribeSource adds what follows from the mapping alone.
 func (o *Outcome) DescribeSource(s *Source) {
 	o.StayedBehind = s.Draft.StayedBehind()
+	o.UnprovenKeys = s.Draft.UnprovenKeys()
 	o.EmailOnly = slices.Contains(s.Tables[schema.Users].Missing, "username")
 }

@@ -74,13 +74,16 @@ func (d *Draft) listLinkedTables() {
 func (d *Draft) applyDecisions(ctx context.Context, conn *pgx.Conn, v *survey) error {
 	for _, key := range slices.Sorted(maps.Keys(d.Given.Decisions)) {
 		means, decided := d.Given.Decision(key)
-		if !decided || means.Rule == mapping.Ignored || key == administratorsKey || (means.IsAccess() && d.isMappedColumn(key)) {
+		if !decided || key == administratorsKey || d.isAboutKeys(key) { // see mapAnsweredKeys
+			continue
+		}
+		if d.Given.NewAnswers[key] && !d.couldHaveAsked(v, key) {
+			return fmt.Errorf("there is no question about %s, and no such table or column. Correct the name", key)
+		}
+		if means.Rule == mapping.Ignored || (means.IsAccess() && d.isMappedColumn(key)) {
 			continue
 		}
 
-		if d.isAboutKeys(key) { // see mapAnsweredKeys
-			continue
-		}
 		if strings.HasPrefix(key, rowPrefix) {
 			if err := d.checkRowDecision(v, key, means); err != nil {
 				return err

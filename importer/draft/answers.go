@@ -3,6 +3,8 @@ package draft
 import (
 	"context"
 	"maps"
+	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -12,11 +14,18 @@ import (
 // WithAnswers returns the text of an explicit mapping, with the rules that the answers stand for. It drafts the mapping
 // with and without the answers, and applies the difference, so that the operator's own changes and comments stay.
 func WithAnswers(ctx context.Context, url string, m mapping.Mapping, text []byte, answers map[string]mapping.Decision) ([]byte, error) {
+	return withAnswers(ctx, url, m, text, answers, true)
+}
+
+func withAnswers(ctx context.Context, url string, m mapping.Mapping, text []byte, answers map[string]mapping.Decision, areNew bool) ([]byte, error) {
 	m.Version = 0
-	m.Decisions = map[string]mapping.Decision{}
+	m.Decisions, m.NewAnswers = map[string]mapping.Decision{}, map[string]bool{}
 	var drafts [2]string
 	for i, more := range []map[string]mapping.Decision{m.Answers, answers} {
-		maps.Copy(m.Decisions, more)
+		for key, answer := range more {
+			m.Decisions[key] = answer
+			m.NewAnswers[key] = areNew && i == 1
+		}
 
 		var d *Draft
 		err := examine(ctx, url, m, GoesOn, func(examined *Draft, conn *pgx.Conn) error {
@@ -47,6 +56,31 @@ func (d *Draft) forgetGuessesAbout(answers map[string]mapping.Decision) {
 	}
 }
 
+// tableNamedBy returns the table with which the key of a decision begins, or nil, and the rest after the dot.
+func (d *Draft) tableNamedBy(key string) (o *outline, rest string) {
+	for i := range d.allSchemas {
+		o := &d.allSchemas[i]
+		name, isQualified := strings.CutPrefix(key, o.schema+".")
+		table, rest, _ := strings.Cut(name, ".")
+		if table == o.name && (isQualified || slices.Contains(d.Path, o.schema)) {
+			return o, rest
+		}
+	}
+	return nil, ""
+}
+
+// couldHaveAsked tells whether the key of a decision names anything in the database.
+func (d *Draft) couldHaveAsked(v *survey, key string) bool {
+	_, isSuspected := d.Given.Profile.Suspected[key]
+	_, isInProfile := d.Given.Profile.Unused[key]
+	_, isLinked := d.subjectOf(v, strings.TrimPrefix(key, rowPrefix))
+
+	name, _, _ := strings.Cut(strings.TrimPrefix(key, rowPrefix), "[")
+	o, column := d.tableNamedBy(name)
+	exists := o != nil && (column == "" || slices.Contains(o.columns, column))
+	return exists || isSuspected || isInProfile || isLinked || d.isMappedColumn(name)
+}
+
 // withoutDecisions treats decisions that somebody has added to an explicit mapping as answers.
 func withoutDecisions(ctx context.Context, m mapping.Mapping, url string) (mapping.Mapping, error) {
 	answers := m.Decisions
@@ -55,7 +89,7 @@ func withoutDecisions(ctx context.Context, m mapping.Mapping, url string) (mappi
 	}
 
 	m.Decisions = nil
-	text, err := WithAnswers(ctx, url, m, []byte(m.Text(nil)), answers)
+	text, err := withAnswers(ctx, url, m, []byte(m.Text(nil)), answers, false)
 	if err != nil {
 		return m, err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -13,52 +14,110 @@ import (
 	"github.com/keystone-auth/keystone/importer/mapping"
 	"github.com/keystone-auth/keystone/importer/postgres"
 	"github.com/keystone-auth/keystone/importer/schema"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/text/lazyregexp"
 )
 
 // A draft never imports API keys by itself. It asks, and the answer becomes the table api_keys of the mapping.
+// Which rows work is in apikeyrules.go, and whether a column holds keys or hashes in apikeyproof.go.
 
-var keyTableName = lazyregexp.New(`api(key|token)s?$|^authtokentoken$|personalaccesstokens?$`)
+var (
+	// decidableKeyTable is a table whose keys a stored decision can import. It is frozen, like the words in accesswords.go.
+	decidableKeyTable = lazyregexp.New(`api(key|token)s?$|^authtokentoken$|personalaccesstokens?$`)
+	otherKeyTable     = lazyregexp.New(`^knoxauthtoken$|^keyauthcredentials$`)
+)
 
-// keyColumns returns the columns of a table of API keys by their fields, or nil for another table. A column that may be
-// a key or a hash is returned as "key".
-func keyColumns(o *outline) map[string]string {
+func (o *outline) isNamedForKeys() bool {
+	return decidableKeyTable.MatchString(naming.Plain(o.name)) || otherKeyTable.MatchString(naming.Plain(o.name))
+}
+
+const answerInNewMapping = "Convert the mapping with keystone import mapping --mapping FILE, without a decision about that table. " +
+	"Then answer with --answer, and add --sample-key-file"
+
+// keyColumns returns the columns of a table of API keys by their fields, or nil if it has no key or no owner. A column
+// that may be a key or a hash is returned as "key".
+func (d *Draft) keyColumns(o *outline) map[string]string {
 	columns := map[string]string{
 		"key_hash":   o.named("keyhash", "hashedkey", "keydigest", "tokenhash", "hashedtoken", "tokendigest", "secrethash", "hash", "digest"),
 		"key":        o.named("key", "token", "apikey", "apitoken", "secret"),
-		"user_id":    o.named("userid", "tokenableid"),
+		"user_id":    d.ownerOfKeys(o),
 		"client_id":  o.named("serviceclientid", "clientid"),
 		"name":       o.named("name", "label", "title", "description"),
 		"scopes":     o.named("scopes", "scope", "abilities", "permissions"),
 		"expires_at": o.named("expiresat", "expires", "expiry", "expirydate", "expiration", "expireson", "validuntil"),
-		"last_used":  o.named("lastusedat", "lastused"),
+		"last_used":  o.named("lastusedat", "lastused", "lastrequest"),
 		"created_at": o.named("createdat", "created"),
 	}
-	if columns["user_id"] != "" {
+	if columns["user_id"]+o.named("userid") != "" {
 		columns["client_id"] = ""
 	}
 
-	isComplete := columns["key_hash"]+columns["key"] != "" && columns["user_id"]+columns["client_id"] != ""
-	if o.hidden || !isComplete || !keyTableName.MatchString(naming.Plain(o.name)) {
+	if o.hidden || columns["key_hash"]+columns["key"] == "" || columns["user_id"]+columns["client_id"] == "" {
 		return nil
 	}
 	return columns
 }
 
-// isAboutKeys tells whether a decision answers the question about a table of API keys.
-func (d *Draft) isAboutKeys(key string) bool {
+// ownerOfKeys returns the column with a key's user, or "". A column such as revoked_by refers to users too, so the
+// names are a closed list.
+func (d *Draft) ownerOfKeys(o *outline) string {
+	users := d.usersTitle()
+	for _, name := range []string{
+		"userid", "tokenableid", "resourceownerid", "referenceid", singular(naming.Plain(users)) + "id",
+		"ownerid", "createdby", "createdbyid", "creatorid",
+	} {
+		column := o.named(name)
+		if column == "" {
+			continue
+		}
+
+		to := d.allSchemas.referenceOf(o, column).to
+		isVague := name == "ownerid" && kindFilter(o, column, "user") == "" // it may number teams
+		isUserByName := (to == nil && !isVague) || (name == "userid" && o.refers[column] == "")
+		if isUserByName || (to != nil && to.name == users) {
+			return column
+		}
+	}
+	return ""
+}
+
+func (d *Draft) usersTitle() string {
+	if users := d.Catalogue[schema.Users.Name]; users != nil {
+		return d.titleOfRelation(schema.Users, users)
+	}
+	return ""
+}
+
+// choosesKeys tells whether a decision asks for the keys of a table. A list has no other meaning for a whole table. As
+// an access rule, it would disable everybody who has a row.
+func (d *Draft) choosesKeys(key string) bool {
 	means, _ := d.Given.Decision(key)
-	isTable := d.outlines.first(func(o *outline) bool { return o.name == key && keyColumns(o) != nil }) != nil
-	return isTable && (len(means.Values) > 0 || means.Rule == mapping.AnswerKeys)
+	o, column := d.tableNamedBy(key)
+	namesClient := len(iam.Without(means.Values, []string{"true", "false"})) > 0
+	return o != nil && column == "" && (namesClient || means.Rule == mapping.AnswerKeys)
+}
+
+// isAboutKeys tells whether a decision is about a table of API keys or one of its columns, and so not about users.
+func (d *Draft) isAboutKeys(key string) bool {
+	o, column := d.tableNamedBy(key)
+	if o == nil {
+		return false
+	}
+
+	isMapped := d.isForFile && column != "" && o == d.originOfKeys() && o.name != d.usersTitle()
+	return isMapped || d.choosesKeys(strings.TrimSuffix(key, "."+column))
 }
 
 // askAboutKeys asks about each table that seems to hold API keys, unless the mapping has some.
-func (d *Draft) askAboutKeys(ctx context.Context, conn *pgx.Conn, v *survey) error {
+func (d *Draft) askAboutKeys(ctx context.Context, conn *pgx.Conn, _ *survey) error {
 	for i := range d.outlines {
 		o := &d.outlines[i]
-		columns := keyColumns(o)
-		owners := o.refers[columns["user_id"]]
-		if columns == nil || d.Tables[schema.MappedAPIKeys] != nil || (owners != "" && owners != v.tables[0].name) {
+		if !o.isNamedForKeys() || d.Tables[schema.MappedAPIKeys] != nil {
+			continue
+		}
+
+		columns := d.keyColumns(o)
+		if columns == nil {
 			continue
 		}
 
@@ -68,9 +127,9 @@ func (d *Draft) askAboutKeys(ctx context.Context, conn *pgx.Conn, v *survey) err
 		}
 
 		q := Question{Key: o.name, Choices: choices(mapping.AnswerKeys), optional: true}
-		q.Text = fmt.Sprintf("The table seems to hold API keys (%d). They can keep working in Keystone.", rows)
-		if columns["user_id"] != "" {
-			q.Text += " To import them, answer with the client_id of the application or API that they are for, in brackets."
+		q.Text = fmt.Sprintf("The table seems to hold API keys (%d). One working key in --sample-key-file shows whether they can move.", rows)
+		if owner := columns["user_id"]; owner != "" {
+			q.Text += " To import them for the users in " + owner + ", answer with the client_id of their application or API, in brackets."
 			q.Choices[0] = Choice{"[CLIENT_ID]", "import the keys for this application or API"}
 		}
 		if rows > 0 {
@@ -80,60 +139,120 @@ func (d *Draft) askAboutKeys(ctx context.Context, conn *pgx.Conn, v *survey) err
 	return nil
 }
 
-// mapAnsweredKeys adds the table api_keys to the mapping, if an answer asks for it.
+// mapAnsweredKeys adds the table api_keys to the mapping if an answer asks for it, and applies the answers about its columns.
 func (d *Draft) mapAnsweredKeys(ctx context.Context, conn *pgx.Conn) error {
-	o := d.outlines.first(func(o *outline) bool { return d.isAboutKeys(o.name) })
-	if o == nil || d.Given.TableName(schema.MappedAPIKeys) != "" {
+	if d.SkipsMisfits || len(d.Given.Decisions) == 0 {
+		return nil
+	}
+	if err := d.ReadMappedTables(ctx, conn); err != nil {
+		return err
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(d.Given.Decisions)) {
+		if err := d.mapKeysOf(ctx, conn, key); err != nil {
+			return err
+		}
+	}
+	return d.applyAnswersAboutKeys()
+}
+
+// mapKeysOf is mapAnsweredKeys for one decision.
+func (d *Draft) mapKeysOf(ctx context.Context, conn *pgx.Conn, key string) error {
+	o, _ := d.tableNamedBy(key)
+	means, _ := d.Given.Decision(key)
+	recorded, isRecorded := d.Given.Answers[key]
+	isNew := d.Given.NewAnswers[key]
+	hasKeys := d.Catalogue[schema.MappedAPIKeys.Name] != nil
+	hitsOwners := o != nil && o.isNamedForKeys() && means.Rule != mapping.Ignored && !d.isAboutKeys(key)
+
+	switch {
+	case isNew && hitsOwners:
+		return fmt.Errorf("the answer for %s would apply to the owners of API keys, and not to the keys. "+
+			"To import the keys, add --answer '%s=[CLIENT_ID]'", key, o.name)
+	case !d.choosesKeys(key), isRecorded && !isNew:
+		return nil
+	case hasKeys && isNew && recorded.String() != mapping.Decision(means).String():
+		return fmt.Errorf("the mapping already has the table api_keys. Edit that table, or remove it before you answer for %s", key)
+	case hasKeys:
 		return nil
 	}
 
-	columns := keyColumns(o)
-	selected := "*"
-	if means, _ := d.Given.Decision(o.name); columns["user_id"] != "" {
-		if len(means.Values) != 1 {
-			return fmt.Errorf("the answer for %s must be the client_id of one application or API, as in [shop]", o.name)
+	columns := d.keyColumns(o)
+	if columns == nil {
+		return fmt.Errorf("a list in brackets imports the API keys of a table, but the draft finds no readable columns for a key and its owner in %s. "+
+			"If it holds keys, write the table api_keys into the mapping yourself. To keep its users out, answer blocked", key)
+	}
+
+	hasOldOwner := columns["user_id"] == o.named("userid", "tokenableid")
+	isStored := !isNew && decidableKeyTable.MatchString(naming.Plain(o.name)) && hasOldOwner
+	if !isStored && !d.isForFile {
+		return fmt.Errorf("the API keys of %s need a mapping with a version. %s", key, answerInNewMapping)
+	}
+
+	if err := chooseKeyOrHash(ctx, conn, o, columns, isStored); err != nil {
+		return err
+	}
+
+	var t mapping.Table
+	var err error
+	if !isStored {
+		if t.Access, err = d.rulesOfKeys(ctx, conn, key, columns); err != nil {
+			return err
 		}
-		columns["application"] = "keystone_application"
-		selected += ", " + postgres.Literal(means.Values[0]) + " AS keystone_application"
 	}
-	if columns["scopes"] == "" { // such a key can do whatever its owner can
-		columns["scopes"] = "keystone_scopes"
-		selected += ", '*' AS keystone_scopes"
-	}
-
-	where, err := keysOfUsersOnly(ctx, conn, o, columns["user_id"])
-	if err != nil {
-		return err
-	}
-	if err := chooseKeyOrHash(ctx, conn, o, columns); err != nil {
+	if t.Query, err = queryOfKeys(ctx, conn, o, columns, means.Values); err != nil {
 		return err
 	}
 
-	t := mapping.Table{Query: "SELECT " + selected + " FROM " + o.sql() + where, Columns: map[string]*string{}}
+	t.Columns = map[string]*string{}
 	for _, f := range schema.MappedAPIKeys.Fields {
 		t.Columns[f.Name] = new(columns[f.Name])
 	}
 
-	given := map[string]mapping.Table{}
-	maps.Copy(given, d.Given.Tables)
-	given[schema.MappedAPIKeys.Name], d.Mapping.Tables[schema.MappedAPIKeys.Name] = t, t
-	d.Given.Tables, d.Catalogue = given, nil
-	return nil
+	d.setKeyTable(t)
+	return d.ReadMappedTables(ctx, conn)
 }
 
-// chooseKeyOrHash reads a column as hashes if any value looks like one. As keys, hashes would open the API to whoever has
-// seen the table.
-func chooseKeyOrHash(ctx context.Context, conn *pgx.Conn, o *outline, columns map[string]string) (err error) {
-	hasHashes := columns["key_hash"] != ""
-	if !hasHashes {
-		const hash = `'^([\\]x)?[0-9A-Fa-f]{64}$|^[0-9A-Za-z+/]{43}=$'`
-		sql := "SELECT coalesce(bool_or(" + postgres.Quote(columns["key"]) + "::text ~ " + hash + "), true) FROM " + o.qualified()
-		err = conn.QueryRow(ctx, sql).Scan(&hasHashes)
+func (d *Draft) setKeyTable(t mapping.Table) {
+	given := map[string]mapping.Table{}
+	maps.Copy(given, d.Given.Tables)
+	given[schema.MappedAPIKeys.Name] = t
+
+	d.Given.Tables = given
+	d.Mapping.Tables[schema.MappedAPIKeys.Name] = t
+}
+
+// scopesOfBetterAuth turns permissions such as {"orders": ["read"]} into scopes such as orders:read.
+const scopesOfBetterAuth = `ARRAY(SELECT resource || ':' || action ` +
+	`FROM jsonb_each(nullif(nullif(%s::text, ''), 'null')::jsonb) AS permitted (resource, actions), jsonb_array_elements_text(actions) AS action)`
+
+// queryOfKeys returns the query for the table api_keys, and adds the columns that it computes to columns.
+func queryOfKeys(ctx context.Context, conn *pgx.Conn, o *outline, columns map[string]string, applications []string) (string, error) {
+	selected := "*"
+	compute := func(field, sql string) {
+		columns[field] = "keystone_" + field
+		selected += ", " + sql + " AS " + columns[field]
 	}
-	if hasHashes {
-		columns["key_hash"], columns["key"] = cmp.Or(columns["key_hash"], columns["key"]), ""
+
+	if columns["user_id"] != "" {
+		if len(applications) != 1 {
+			return "", fmt.Errorf("the answer for %s must be the client_id of one application or API, as in [shop]", o.name)
+		}
+		compute("application", postgres.Literal(applications[0]))
 	}
-	return err
+
+	if columns["scopes"] == "" { // such a key can do whatever its owner can
+		compute("scopes", "'*'")
+	} else if o.isOfBetterAuth() {
+		compute("scopes", fmt.Sprintf(scopesOfBetterAuth, postgres.Quote(columns["scopes"])))
+	}
+
+	where, err := keysOfUsersOnly(ctx, conn, o, columns["user_id"])
+	return "SELECT " + selected + " FROM " + o.sql() + where, err
+}
+
+func (o *outline) isOfBetterAuth() bool {
+	return o.named("remaining") != "" && o.named("refillamount") != ""
 }
 
 // keysOfUsersOnly returns a WHERE clause for a table whose owners may be of several kinds, as in Laravel Sanctum.
@@ -153,4 +272,23 @@ func keysOfUsersOnly(ctx context.Context, conn *pgx.Conn, o *outline, owner stri
 			"Write the table api_keys into the mapping yourself, with a query that selects only their keys", o.name, kind)
 	}
 	return " WHERE " + kind + " = " + postgres.Literal(kinds[0]), nil
+}
+
+// readingOfKeys returns the field from which the mapping's keys are read, and its column.
+func (d *Draft) readingOfKeys() (field string, column postgres.Column) {
+	if keys := d.Catalogue[schema.MappedAPIKeys.Name]; keys != nil {
+		for _, field := range []string{"key_hash", "key"} {
+			if column, found := keys.Find(d.Mapping.ColumnName(schema.MappedAPIKeys, field)); found {
+				column.OriginTable = cmp.Or(column.OriginTable, int64(keys.OID))
+				return field, column
+			}
+		}
+	}
+	return "", postgres.Column{}
+}
+
+// originOfKeys returns the table from which the mapping's keys come, or nil.
+func (d *Draft) originOfKeys() *outline {
+	_, column := d.readingOfKeys()
+	return d.allSchemas.first(func(o *outline) bool { return o.oid == column.OriginTable })
 }

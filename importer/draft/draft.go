@@ -256,7 +256,8 @@ func (d *Draft) applyRemainingBlocks(ctx context.Context, conn *pgx.Conn) (err e
 
 	for key := range d.Given.Decisions {
 		means, decided := d.Given.Decision(key)
-		if !decided || !means.IsAccess() || means.Rule == mapping.Ignored || d.isMappedColumn(key) || strings.HasPrefix(key, rowPrefix) {
+		isAboutUsers := !d.isMappedColumn(key) && !strings.HasPrefix(key, rowPrefix) && !d.isAboutKeys(key)
+		if !decided || !means.IsAccess() || means.Rule == mapping.Ignored || !isAboutUsers {
 			continue
 		}
 		if f, found := d.subjectOf(d.survey, key); found && !f.endsMembership() {

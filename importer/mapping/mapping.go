@@ -37,6 +37,9 @@ type Mapping struct {
 	Profile Profile             `yaml:"profile"`
 	// UsersTable chooses the table of users for a new mapping. It is not part of the file.
 	UsersTable string `yaml:"-"`
+	// NewAnswers has the keys of the Decisions that somebody has just typed. They are checked more strictly than stored
+	// ones, which must keep their meaning.
+	NewAnswers map[string]bool `yaml:"-" json:"-"`
 
 	// Unfinished marks a draft that failed. It has no version, so it would otherwise run without rules and profile.
 	Unfinished bool `yaml:"unfinished" json:"-"`
@@ -64,6 +67,8 @@ type Table struct {
 	Columns map[string]*string `yaml:"columns"` // the source's names by documented ones; "" or null = there is none
 	// SQL has the rules of an explicit mapping that no single column expresses. See planSQL for its keys.
 	SQL map[string]Statements `yaml:"sql"`
+	// Proven names the reading of api_keys that has fitted a sample key. It affects only reports.
+	Proven string `yaml:"proven" json:"-"`
 }
 
 // maxMapping limits the size of a mapping file. A larger file must have been given by mistake.

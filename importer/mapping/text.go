@@ -100,6 +100,10 @@ func (m Mapping) writeTable(w *strings.Builder, shape *schema.Table) {
 		return
 	}
 
+	if t.Proven != "" {
+		fmt.Fprintf(w, "    proven: %s # by --sample-key-file\n", lineText(t.Proven))
+	}
+
 	w.WriteString("    columns:\n")
 	for _, f := range shape.Fields {
 		if _, isListed := t.Columns[f.Name]; isListed { // see RequiresColumn

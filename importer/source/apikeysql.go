@@ -36,7 +36,7 @@ const keysQuery = `
 
 // keyProblems has the field and the reason for each problem that keysQuery reports.
 var keyProblems = map[string][2]string{
-	"hash":  {"key_hash", "is not a SHA-256 hash in hexadecimal or Base64, so Keystone can't look the key up"},
+	"hash":  {"key_hash", "is not a SHA-256 hash in hexadecimal or Base64. If the column holds plain keys, prove that with --sample-key-file"},
 	"short": {"key", fmt.Sprintf("is shorter than %d characters", secret.MinImportedKey)},
 	"jwt":   {"key", "looks like a JWT"},
 	"form":  {"key", "looks like a password hash, or has spaces, quotation marks, backslashes or characters outside ASCII"},

@@ -95,6 +95,22 @@ func (r *Reader) nameKeyOwners(ctx context.Context, conn *pgx.Conn, page []*Row)
 	return err
 }
 
+// KeyOwners returns the cluster's IDs of the users who have API keys.
+func (r *Reader) KeyOwners(ctx context.Context) (isOwner map[string]bool, err error) {
+	isOwner = map[string]bool{}
+	keys := r.Source.Tables[schema.APIKeys]
+	return isOwner, r.WithRetries(ctx, func(conn *pgx.Conn) error {
+		rows, _ := conn.Query(ctx, "SELECT DISTINCT user_id FROM "+keys.SQL()+" WHERE user_id IS NOT NULL") // ForEachRow returns its error
+
+		var user string
+		_, err := pgx.ForEachRow(rows, []any{&user}, func() error {
+			isOwner[keys.IDOf(schema.Users, user).String()] = true
+			return nil
+		})
+		return err
+	})
+}
+
 // keysAhead are the API keys that have been read beyond the last page.
 type keysAhead struct {
 	after string

@@ -28,6 +28,8 @@ type Options struct {
 	Strict bool
 	// Renamed accepts the names that an import has chosen because of a conflict.
 	Renamed bool
+	// Sample is the iam.ImportedKeyID of an API key that works at the source, or zero.
+	Sample iam.ID
 	// Most limits how many differences are listed. All of them are counted.
 	Most int
 	// Progress is called with the number of rows of a kind that have been compared so far. It may be nil.
@@ -133,6 +135,9 @@ type verifier struct {
 
 	organizations fsm.OrganizationFinder // of now
 	records       fsm.ImportRecords
+
+	// usersOfSource has the users who can sign in at the source. It is nil unless the source has API keys.
+	usersOfSource map[string]bool
 }
 
 func (v *verifier) begin(kind string) {
@@ -334,7 +339,12 @@ func verifyGroups(ctx context.Context, v *verifier, r *source.Reader) error {
 }
 
 func verifyUsers(ctx context.Context, v *verifier, r *source.Reader) error {
-	return compareAll(ctx, v, r, iam.ImportUser, schema.Users, (*source.Row).User, export.UserKind, v.user)
+	read := (*source.Row).User
+	if r.Source.Tables[schema.APIKeys] != nil {
+		v.usersOfSource = map[string]bool{}
+		read = v.readKeyOwner
+	}
+	return compareAll(ctx, v, r, iam.ImportUser, schema.Users, read, export.UserKind, v.user)
 }
 
 func verifyClients(ctx context.Context, v *verifier, r *source.Reader) error {

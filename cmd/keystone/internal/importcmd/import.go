@@ -73,6 +73,7 @@ gone from the database lose their access until the rows return.`,
 	cli.MarkNumbers(f, "batch")
 	f.StringVar(&run.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 	f.StringArray("answer", nil, answerUsage)
+	addSampleKeyFlag(cmd, "Keystone finds out how the database stores its keys, and saves that in the --mapping file")
 	run.file.addFlags(f)
 	addMostSuspendedFlag(cmd)
 	addLatestCopyFlag(cmd)
@@ -372,6 +373,9 @@ func printSummary(out io.Writer, r *importer.Report) {
 	printRefusalEffects(out, sum.RefusalEffects, r.DryRun)
 	refused := r.FailedRows()
 	what := ending(r.DryRun, r.Finished, refused)
+	if r.Finished && !r.DryRun && refused == 0 && r.Outcome.UnprovenKeys != "" {
+		what = "The import has ended, but its API keys are unproven: see above"
+	}
 	if r.Finished && !r.DryRun && r.NothingKept() {
 		what = nothingImported(sum.RefusalEffects)
 	}

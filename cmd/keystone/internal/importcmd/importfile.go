@@ -33,7 +33,7 @@ var (
 		"encoding", "column", "date-order", "ignore-unknown-status", "invite", "verify-addresses",
 		"administrators",
 	}
-	databaseFlags = []string{"schema", "mapping", "answer", "sessions", "rate-limits", "latest-copy"}
+	databaseFlags = []string{"schema", "mapping", "answer", sampleKeyFlag, "sessions", "rate-limits", "latest-copy"}
 )
 
 // fileImport holds the flags for an import from a file.

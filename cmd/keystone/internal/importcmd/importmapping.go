@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"strconv"
 	"strings"
@@ -94,13 +93,20 @@ func openSource(ctx context.Context, cmd *cobra.Command, url string, m mapping.M
 	if m.Version != 0 {
 		return openExplicit(ctx, cmd, url, m, answers)
 	}
+	if cmd.Flags().Changed(sampleKeyFlag) {
+		return nil, errors.New("--sample-key-file needs a --mapping file with a version, in which the result is saved. Write one with keystone import mapping")
+	}
 	if m.Decisions == nil {
 		m.Decisions = map[string]mapping.Decision{}
 	}
 
+	m.NewAnswers = map[string]bool{}
 	in, out := bufio.NewReader(cmd.InOrStdin()), cmd.ErrOrStderr()
 	for {
-		maps.Copy(m.Decisions, answers)
+		for key, answer := range answers {
+			m.Decisions[key], m.NewAnswers[key] = answer, true
+		}
+
 		source, err := importer.Open(ctx, url, m)
 		if err == nil {
 			err = source.Draft.CheckUsers()
@@ -113,8 +119,12 @@ func openSource(ctx context.Context, cmd *cobra.Command, url string, m mapping.M
 		if err := saveAnswers(out, path, answers); err != nil || !isUndecided {
 			return source, err
 		}
-		if path == "" || !cli.CanAsk(cmd) || !cli.IsTerminal(out) {
-			return nil, listQuestions(out, path, open.Questions)
+		if path == "" {
+			return nil, listQuestions(out, open.Questions,
+				`Run "keystone import mapping > mapping.yaml", unless you have that file already, and then this command with --mapping mapping.yaml`)
+		}
+		if !cli.CanAsk(cmd) || !cli.IsTerminal(out) {
+			return nil, listQuestions(out, open.Questions, `Run the command again with one --answer for each question, or edit "decisions" in `+path)
 		}
 
 		// One question at a time, because an answer can settle the next ones.
@@ -158,8 +168,8 @@ func rewriteMapping(path string, edit func([]byte) ([]byte, error)) error {
 	return nil
 }
 
-// listQuestions prints the open questions if nobody can be asked, and returns an error that says how to answer them.
-func listQuestions(out io.Writer, path string, questions []draft.Question) error {
+// listQuestions prints the open questions if nobody can be asked, and returns an error with the advice.
+func listQuestions(out io.Writer, questions []draft.Question, advice string) error {
 	for _, q := range questions {
 		cli.PrintWrapped(out, "", q.Key+": "+q.Text)
 		for _, c := range q.AllChoices() {
@@ -168,10 +178,6 @@ func listQuestions(out io.Writer, path string, questions []draft.Question) error
 		fmt.Fprintln(out)
 	}
 
-	advice := "Run the command again with one --answer for each question, or edit \"decisions\" in " + path
-	if path == "" {
-		advice = "Run \"keystone import mapping > mapping.yaml\", unless you have that file already, and then this command with --mapping mapping.yaml"
-	}
 	return fmt.Errorf("nothing was imported, because %s open. %s", plural.Count(len(questions), "question is", "questions are"), advice)
 }
 

@@ -61,6 +61,10 @@ func printOutcome(out io.Writer, o importer.Outcome, partial bool) {
 		cli.PrintWrapped(out, "Data not imported: ", strings.Join(o.StayedBehind, ", ")+".")
 	}
 
+	if o.UnprovenKeys != "" {
+		cli.PrintWrapped(out, "API keys: ", o.UnprovenKeys)
+	}
+
 	changes, _ := describeAccessChanges(o)
 	printNames(out, "Would change: ", changes)
 }

@@ -22,16 +22,14 @@ import (
 func openExplicit(ctx context.Context, cmd *cobra.Command, url string, mapping mapping.Mapping, answers map[string]mapping.Decision) (*importer.Source, error) {
 	path, _ := cmd.Flags().GetString("mapping")
 	out := cmd.ErrOrStderr()
-	if len(answers) > 0 {
-		err := rewriteMapping(path, func(text []byte) ([]byte, error) { return draft.WithAnswers(ctx, url, mapping, text, answers) })
+	if len(answers) > 0 || cmd.Flags().Changed(sampleKeyFlag) {
+		err := completeMapping(ctx, cmd, url, mapping, answers)
 		if err == nil {
 			_, mapping, err = sourceOf(cmd)
 		}
 		if err != nil {
 			return nil, err
 		}
-
-		fmt.Fprintf(out, "Saved %s in %s.\n", plural.Count(len(answers), "answer", "answers"), path)
 	}
 
 	opened := mapping
@@ -70,6 +68,64 @@ func openExplicit(ctx context.Context, cmd *cobra.Command, url string, mapping m
 	}
 
 	return source, confirmProfile(ctx, cmd, path, profile)
+}
+
+// completeMapping writes the answers and the result of the sample key into the mapping. It saves nothing about keys that can't move.
+func completeMapping(ctx context.Context, cmd *cobra.Command, url string, m mapping.Mapping, answers map[string]mapping.Decision) error {
+	path, _ := cmd.Flags().GetString("mapping")
+	out := cmd.ErrOrStderr()
+	sample, err := sampleKey(cmd)
+	if err != nil {
+		return err
+	}
+
+	var unclear error
+	err = rewriteMapping(path, func(text []byte) ([]byte, error) {
+		text, err := withAllAnswers(ctx, cmd, url, m, text, answers)
+		if err != nil || sample.IsZero() {
+			return text, err
+		}
+
+		proven, err := draft.WithSampleKey(ctx, url, m, text, sample)
+		if errors.Is(err, draft.ErrSampleMayBeHash) { // its advice is to edit the table that the answers have added
+			unclear = err
+			return text, nil
+		}
+		return proven, err
+	})
+	if err != nil {
+		return err
+	}
+
+	if len(answers) > 0 {
+		fmt.Fprintf(out, "Saved %s in %s.\n", plural.Count(len(answers), "answer", "answers"), path)
+	}
+	if !sample.IsZero() && unclear == nil {
+		fmt.Fprintf(out, "Found the sample key, and saved in %s how the keys are stored.\n", path)
+	}
+	return unclear
+}
+
+// withAllAnswers is draft.WithAnswers, and asks the questions that the answers raise. It adds their answers to the map.
+func withAllAnswers(
+	ctx context.Context, cmd *cobra.Command, url string, m mapping.Mapping, text []byte, answers map[string]mapping.Decision,
+) ([]byte, error) {
+	in, out := bufio.NewReader(cmd.InOrStdin()), cmd.ErrOrStderr()
+	for len(answers) > 0 {
+		answered, err := draft.WithAnswers(ctx, url, m, text, answers)
+		open, isUndecided := errors.AsType[*draft.UndecidedError](err)
+		if !isUndecided {
+			return answered, err
+		}
+		if !cli.CanAsk(cmd) || !cli.IsTerminal(out) {
+			return nil, listQuestions(out, open.Questions, "Run the same command again, and add one --answer for each question")
+		}
+
+		if answers[open.Questions[0].Key], err = askQuestion(ctx, in, out, open.Questions[0]); err != nil {
+			return nil, err
+		}
+	}
+	return text, nil
 }
 
 // confirmProfile asks the operator to confirm the profile, if there is a terminal. Without that, only a dry run goes on.

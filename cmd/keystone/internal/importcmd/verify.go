@@ -47,7 +47,7 @@ differences unless you add --strict, which you should for an export:
   - passwords whose hash Keystone replaced at a sign-in
 
 A row that was deleted from the database after the import is a difference if Keystone still has it, unless it is a
-user who is suspended or disabled.
+user who is suspended or disabled. An API key that works in the database but not in Keystone is a difference too.
 Sessions, refresh tokens and emailed links are not compared. The result lists the columns that are not compared.`,
 		Example: `  keystone import verify --from postgres://reader@db.example.org/auth
   keystone import verify --from postgres://reader@db.example.org/reports --strict --json`,
@@ -59,12 +59,17 @@ Sessions, refresh tokens and emailed links are not compared. The result lists th
 	flags.StringVar(&most, "list", "20", "maximum number of differences to list")
 	cli.MarkNumbers(flags, "list")
 	flags.BoolVar(&strict, "strict", false, "also count changes made in Keystone since the import as differences, such as new users, groups and passwords")
+	addSampleKeyFlag(cmd, "It is a difference if that key does not work in Keystone")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		n, err := cli.WholeNumber("list", most, 0, 1_000_000)
 		if err != nil {
 			return err
 		}
 		if err := checkOnConflict(onConflict); err != nil {
+			return err
+		}
+		sample, err := sampleKey(cmd)
+		if err != nil {
 			return err
 		}
 		url, m, err := sourceOf(cmd)
@@ -91,6 +96,7 @@ Sessions, refresh tokens and emailed links are not compared. The result lists th
 				Strict:  strict,
 				Most:    n,
 				Renamed: onConflict == api.ConflictRename,
+				Sample:  sample,
 			})
 		})
 	}
@@ -202,7 +208,11 @@ func printDifferences(cmd *cobra.Command, v *verify.Report) error {
 		err = cli.Present(cmd, v, header, rows)
 	}
 
-	if err == nil && !asJSON && v.Same {
+	switch {
+	case err != nil || asJSON || !v.Same:
+	case v.Outcome.UnprovenKeys != "":
+		fmt.Fprintln(out, "The compared data is the same, but the API keys are unproven: see above.")
+	default:
 		fmt.Fprintln(out, "The database and the cluster have no differences in the compared data.")
 	}
 	return err
