@@ -168,7 +168,7 @@ type ImportUser struct {
 	// The user's second factors other than authenticator apps. If this field is absent, the user keeps the existing factors. An empty list
 	// removes the factors that this import added.
 	Factors []ImportFactor `json:"second_factors,omitzero"`
-	// The names of the groups that the user is a direct member of. A later import updates the user's groups only if this list differs from
+	// The names of the groups that the user is a direct member of. A later import applies only the additions to and removals from
 	// the previous import's list. For an organization's person, "Sales" means the organization's group, and "group/Sales" means yours.
 	Groups []string `json:"groups,omitzero"`
 	// Who assigned each of the user's roles and groups, and when each assignment ends. A role or group that you don't list here counts as
@@ -179,6 +179,9 @@ type ImportUser struct {
 	// The fields whose values you could not read, and have replaced with values that keep the user out: "is_active", "locked_until" or
 	// "expires_at". A user whom this import created earlier is suspended instead, and the row counts as refused.
 	UnreadableFields []string `json:"unreadable_fields,omitempty"`
+	// The names of the attributes whose values you could not read. A number or boolean claim from such an attribute has no value,
+	// instead of its default.
+	LostAttributes []string `json:"lost_attributes,omitempty"`
 	// With `partial`: the columns that disable the user. See its field `status_columns`.
 	DisabledBy []string `json:"disabled_by,omitempty"`
 	// Whether the row has only null in the columns that can disable a user. It then does not enable a user whom an unnamed column disabled.
@@ -296,6 +299,8 @@ type ImportResponse struct {
 	NewOrganizations map[string]string `json:"new_organizations,omitzero"`
 	// With `partial`: the IDs in Keystone of the users whom this import created earlier, and who have a row in the batch.
 	UserIDs []string `json:"user_ids,omitempty"`
+	// With `partial`: the IDs, as you sent them, of the users who stay with the import of another file.
+	UncoveredIDs []string `json:"uncovered_ids,omitempty"`
 	// How many users in `lookup` each import has created, by its name. A user matches by ID, or by username together with email address or
 	// password hash.
 	Matches map[string]int `json:"matches,omitempty"`
@@ -335,7 +340,7 @@ type ImportNote struct {
 	Reason  string `json:"reason"`
 	// The cause of the note, for programs, such as "taken" or "unknown_role". Not every note has a rule.
 	Rule string `json:"rule,omitempty"`
-	// The row's username, client_id or name in the source. Only in the reports of `keystone import`.
+	// The row's username, client_id or name in the source. Only in the reports of `keystone import`, and with `rows_missing`.
 	Name string `json:"name,omitempty"`
 }
 

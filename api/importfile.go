@@ -52,9 +52,14 @@ type ImportPartial struct {
 	// Whether the import was chosen by `matches`, and not by its name. A username then doesn't identify a user if both the email address
 	// and the password hash differ.
 	Recognized bool `json:"recognized,omitempty"`
-	// Whether a recognized file's name differs from the import's in more than numbers. It may be another list, so its
-	// rows can't enable a user, extend an account or replace a password.
+	// This field is ignored.
 	OtherName bool `json:"other_name,omitempty"`
+	// Set to true if the rows may be another list of a few of the import's people. They then take no role or group away, and
+	// later rows don't remove those that they add.
+	AddsOnly bool `json:"adds_only,omitempty"`
+	// Set to true to move the users of other files' imports into this import. Otherwise their rows can only add groups, fill empty
+	// fields of the profile, and disable.
+	TakeOver bool `json:"take_over,omitempty"`
 	// The email addresses that the source has for several users. Such a row is refused unless its user already has the address.
 	SharedEmails []string `json:"shared_emails,omitempty"`
 	// Set to true if more rows follow. A user who needs the username or email address of another user of this import is then left out, and
@@ -99,6 +104,9 @@ type ImportFileRequest struct {
 	Administrators bool `json:"administrators,omitempty"`
 	// Set to true if the file has everybody. The import's other people are then suspended until their rows return.
 	SuspendMissing bool `json:"suspend_missing,omitempty"`
+	// Set to true to move the file's people into this import, if they belong to the import of another file. Otherwise the file can only add
+	// them to groups, fill their empty fields, and disable them.
+	TakeOver bool `json:"take_over,omitempty"`
 	// How many people the import may suspend because their rows are unreadable or missing. With 0, the limit is 10% of up to 1,000 imported
 	// people, 5% of more than 2,000, and at least 3.
 	MostSuspended int `json:"most_suspended,omitempty"`
@@ -118,6 +126,15 @@ type ImportFileReport struct {
 	EarlierImport string `json:"earlier_import,omitempty"`
 	// How many people of the import still had access, but have no row in this file. A resumed run doesn't count them.
 	Missing int `json:"missing,omitzero"`
+	// The usernames of up to 1,000 of those people.
+	MissingPeople []string `json:"missing_people,omitempty"`
+	// How many people in the file belong to the import of another file. The field `suspend_missing` does not cover them.
+	Uncovered int `json:"uncovered,omitzero"`
+	// The usernames of up to 1,000 of those people.
+	UncoveredPeople []string `json:"uncovered_people,omitempty"`
+	// How many roles and groups people have kept, because the file has another name than the import, and under half of its people. Repeat
+	// the request with the import's name in the field `name` to remove them, or with a new name if the file is another list.
+	SkippedRemovals int `json:"skipped_removals,omitzero"`
 	// The names of the organizations that the import creates.
 	NewOrganizations []string `json:"new_organizations,omitempty"`
 	// How many existing people join, change or leave an organization.

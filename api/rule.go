@@ -14,6 +14,8 @@ const (
 	RuleMaxMembership      = "max_membership"        // a membership would last longer than its group allows
 	RuleLockedDown         = "locked_down"           // only a recovery or a false alarm ends a lock-down
 	RuleProtected          = "protected"             // an imported row would join a protected role or group
+	RuleSecondList         = "second_list"           // a difference was skipped, because the user belongs to another file's import
+	RuleSkippedRemoval     = "skipped_removal"       // a file with few of the import's people has not taken a role or group away
 	RuleEmpty              = "empty"                 // a value that selects or limits is empty
 	RuleUnknownResource    = "unknown_resource"      // the resource in the path does not exist
 	RuleUnknownRole        = "unknown_role"          // no role has the name or id

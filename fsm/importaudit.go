@@ -72,14 +72,32 @@ func changesMoreThanDescription(old, u iam.User) bool {
 }
 
 func (b *importing) auditNewUser(u iam.User) {
-	isAdministrator := u.Superuser ||
-		slices.ContainsFunc(u.Roles, b.givesAdministration) ||
-		slices.ContainsFunc(u.Groups, b.givesAdministration)
-	if isAdministrator {
-		grantedToUser(b.tx, b.m, iam.User{}, u, "")
+	hasAny := func(matches func(iam.ID) bool) bool {
+		return slices.ContainsFunc(u.Roles, matches) || slices.ContainsFunc(u.Groups, matches)
 	}
 
-	b.auditCreation(Event{"user.created", u.ID.String()}, isAdministrator)
+	created := heldCreation{Event: Event{"user.created", u.ID.String()}}
+	isNotable := u.Superuser || hasAny(b.givesAdministration) || (hasAny(b.isGuarded) && b.followsLists())
+	if isNotable {
+		grantedToUser(b.tx, b.m, iam.User{}, u, "")
+	} else if b.followsLists() {
+		created.user = u.ID
+	}
+
+	b.auditCreation(created, isNotable)
+}
+
+// isGuarded tells whether a role or group is protected, is limited or needs a second person.
+func (b *importing) isGuarded(roleOrGroup iam.ID) bool {
+	is, isKnown := b.guarded[roleOrGroup]
+	if !isKnown {
+		r := &b.tx.Reader
+		is = access.NewProtection(r).Protects(roleOrGroup) || access.NeedsSecondPerson(r, roleOrGroup) ||
+			access.LimitOfMemberships(r, roleOrGroup).Seconds != 0
+		b.guarded[roleOrGroup] = is
+	}
+
+	return is
 }
 
 // givesAdministration remembers its answer for each role and group, because a batch writes those before its users.
@@ -144,5 +162,5 @@ func (b *importing) auditNewClient(c iam.Client) {
 		grantedToClient(b.tx, b.m, iam.Client{}, c)
 	}
 
-	b.auditCreation(Event{"client.created", c.ClientID}, isAdministrator)
+	b.auditCreation(heldCreation{Event: Event{"client.created", c.ClientID}}, isAdministrator)
 }

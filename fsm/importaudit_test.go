@@ -188,7 +188,8 @@ func TestImportAuditsNewcomers(t *testing.T) {
 
 	equipped := memberOf("Deck")
 	equipped.TellsApps, equipped.Apps = true, []iam.Factor{authenticator(equipped.User.ID, 1)}
-	s.wantEntries("a few", people(newcomer("crew"), equipped), "user.created", "user.created")
+	s.wantEntries("a few", people(newcomer("crew"), equipped),
+		"user.roles_changed +crew", "user.created", "user.groups_changed +Deck", "user.created")
 	s.wantEntries("many", inBulk(memberOf("Deck")))
 
 	superuser := with(newcomer(), func(u *iam.User) { u.Superuser = true })

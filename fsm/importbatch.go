@@ -125,6 +125,10 @@ type ImportedUser struct {
 	LeavesFactor bool `cbor:"833,keyasint,omitempty"`
 	// TakenOver says that the user comes from the import of another file, and now belongs to this one.
 	TakenOver bool `cbor:"1491,keyasint,omitempty"`
+	// SecondList says that the user stays with the import of another file; see userOfSecondList.
+	SecondList bool `cbor:"20,keyasint,omitempty" since:"13"`
+	// AddsOnly says that the row takes no role or group from an existing user, and that its lists are not recorded.
+	AddsOnly bool `cbor:"21,keyasint,omitempty" since:"13"`
 	// Refused says that the proposer has refused the row, and counted it. The row only takes access away.
 	Refused bool `cbor:"970,keyasint,omitempty"`
 	// Suspended says that the source has suspended the user.
@@ -247,6 +251,7 @@ func (c *ImportBatch) begin(tx *store.Tx, m Meta) *importing {
 		scopes:         map[string]iam.ID{},
 		defaultRoles:   defaultRoleCache{},
 		administrative: map[iam.ID]bool{},
+		guarded:        map[iam.ID]bool{},
 		records:        ImportRecords{Reader: &tx.Reader, Source: c.Source},
 	}
 }
@@ -320,9 +325,11 @@ type importing struct {
 	isNewcomer bool
 	// newcomers counts the users and clients that the batch has created. heldCreations are entries about them.
 	newcomers     int
-	heldCreations []Event
+	heldCreations []heldCreation
 	// administrative caches givesAdministration.
 	administrative map[iam.ID]bool
+	// guarded caches isGuarded.
+	guarded map[iam.ID]bool
 	// takesRest is set during takeRestOfRow.
 	takesRest bool
 	// givenRoles caches rolesForImported.

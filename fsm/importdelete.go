@@ -185,6 +185,7 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 		changeUser(b.tx, b.m, old, u, byImport)
 		b.auditUser(old, u)
 		b.resetRolesOfMissingUser(u.ID)
+		b.forgetListedRole(u.ID, id)
 	}
 
 	b.tx.DeleteRole(id)

@@ -32,6 +32,11 @@ func (b *importing) takeExported(key ImportedKey) {
 		}
 	}
 
+	if u, isUser := b.tx.User(key.ID); isUser && b.followsLists() {
+		ofRoles.record(&rec, u.Roles)
+		ofGroups.record(&rec, u.Groups)
+	}
+
 	if key.Kind == iam.ImportClient { // without this mark, the client would count as disabled by the import
 		c, _ := b.tx.Client(key.ID)
 		rec.SetMark("Active", markOfFlag(c.Active))

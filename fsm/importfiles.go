@@ -22,6 +22,7 @@ func FileUserID(source, username, externalID string) iam.ID {
 // takeOverUser moves a user into the batch's import, which from now on notices if their row is missing.
 func (b *importing) takeOverUser(id iam.ID) {
 	if rec, known := b.known(iam.ImportUser, id); known {
+		b.adoptSecondList(&rec)
 		rec.Source = b.batch.Source
 		b.remember(rec)
 	}

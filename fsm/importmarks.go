@@ -115,7 +115,8 @@ func (m *fieldMerge[R]) idsOfChangedNames(field string, had []iam.ID, find func(
 
 // leaveUnchanged counts an unchanged row. It writes the record only to convert or complete it.
 func (b *importing) leaveUnchanged(stored, rec iam.Imported) {
-	if hasOldMarks(stored) || !slices.Equal(stored.Given, rec.Given) {
+	hasLearnedLists := len(rec.ListedRoles)+len(rec.ListedGroups) > len(stored.ListedRoles)+len(stored.ListedGroups)
+	if hasOldMarks(stored) || hasLearnedLists || !slices.Equal(stored.Given, rec.Given) {
 		b.remember(rec)
 	}
 	b.done(rec.Kind, rec.ID, iam.ImportUnchanged)

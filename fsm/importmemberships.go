@@ -211,6 +211,20 @@ func (b *importing) owesDefaultRole(rec iam.Imported) bool {
 	return !given.standard.IsZero() && given.standard != rec.DefaultRole
 }
 
+// reviewsDefaultRole tells whether a change of the row's roles may call for the default role. It does not if the user
+// had no profile after the last valid row, because then an administrator has taken that role away.
+func (b *importing) reviewsDefaultRole(old iam.User, m *userMerge) bool {
+	if !m.changed.has(ofRoles.field) || b.rolesForImported().standard.IsZero() {
+		return false
+	}
+	return old.ID.IsZero() || m.was.Mark(ofRoles.field) == iam.Mark{} || b.opensProfile(old) || !b.followsLists()
+}
+
+func (b *importing) opensProfile(u iam.User) bool {
+	subject := access.Resolve(&b.tx.Reader, u)
+	return subject.Holds(iam.ScopeReadProfile) && subject.Holds(iam.ScopeWriteProfile)
+}
+
 func (b *importing) giveDefaultRole(u *iam.User, rolesChanged bool, rec *iam.Imported) {
 	given := b.rolesForImported()
 	if given.standard.IsZero() || (!rolesChanged && !b.owesDefaultRole(*rec)) {
@@ -218,8 +232,7 @@ func (b *importing) giveDefaultRole(u *iam.User, rolesChanged bool, rec *iam.Imp
 	}
 
 	rec.DefaultRole = given.standard
-	subject := access.Resolve(&b.tx.Reader, *u)
-	if u.Robot || (subject.Holds(iam.ScopeReadProfile) && subject.Holds(iam.ScopeWriteProfile)) {
+	if u.Robot || b.opensProfile(*u) {
 		return
 	}
 

@@ -67,13 +67,10 @@ func (b *importing) ownScopes(scopes []iam.ID, rec iam.Imported, part int) []iam
 // keepOwnMemberships keeps the roles and groups that a user has got in Keystone, if their row has changed only because
 // others were paused or have returned. A database that lists none for the user is like a pause, because a reload
 // empties the table of members first. Any other change of the row's roles or groups replaces them.
+// This is the rule until iam.ImportsFollowEachMembership.
 func (b *importing) keepOwnMemberships(u *iam.User, old iam.User, m *userMerge) {
 	rec := &m.rec
-	isOwn := func(id iam.ID) bool {
-		t, isRecorded := old.RecordedTerms(id)
-		isInRow := slices.ContainsFunc(rec.Memberships, func(t iam.MembershipTerms) bool { return t.ID == id })
-		return isRecorded && t.Source != iam.SourceImport && !isInRow
-	}
+	isOwn := func(id iam.ID) bool { return isOwnMembership(&old, rec, id) }
 
 	keep := func(kind iam.ImportKind, had, has []iam.ID) []iam.ID {
 		gone := without(iam.Without(had, has), rec.DefaultRole) // see giveDefaultRole

@@ -18,6 +18,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	old, exists := b.tx.User(id)
 	m := b.compareUser(row, old, stored)
 	rec := &m.rec
+	b.learnLists(&row, m)
 
 	hasOutdatedPassword := b.dropOutdatedPassword(&row, m.was) && m.changed.has("PasswordHash")
 	if hasOutdatedPassword {
@@ -38,18 +39,19 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 
 	rec.Kind, rec.ID = iam.ImportUser, id
 	u := b.mergedUser(row, old, m)
-	b.keepOwnMemberships(&u, old, m)
+	lists := b.followLists(&u, old, &row, m)
 	b.takeMemberships(&u, old, row, rec)
 	u.Hold, u.Active = b.followHold(old.Hold, holdAfterImport(old.Hold, row.User, u.Hold), u.Active, rec)
 	newOrganization := b.chooseOrganization(&u, old, row, rec)
 	settleUser(b.tx, b.m, old, &u)
-	b.followAccess(&u, old, row, m.changed.has("LockedUntil"), m.changed.has("Roles"), rec)
+	b.followAccess(&u, old, row, m.changed.has("LockedUntil"), b.reviewsDefaultRole(old, m), rec)
 
 	if b.takesRest {
 		b.narrowUser(&u, old, row, m)
 	}
 
 	b.keepInsideOrganization(&u, old, row, rec)
+	b.recordLists(lists, &old, &u, rec)
 
 	waits, refused, err := b.makeRoomForUser(&u, old, newOrganization, last)
 	switch {

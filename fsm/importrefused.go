@@ -61,6 +61,10 @@ func (b *importing) takeUserRow(row ImportedUser, last bool) (waits bool, err er
 	if row.TakenOver {
 		b.takeOverUser(row.User.ID)
 	}
+	if row.SecondList && !row.Refused {
+		b.userOfSecondList(row)
+		return false, nil
+	}
 	if !row.Refused {
 		return b.user(b.withOwnGroups(row), last)
 	}
@@ -94,6 +98,12 @@ func withoutNewCredentials(row ImportedUser, old iam.User, rec iam.Imported) Imp
 
 // takeRestOfUser is takeRestOfRow for a user. It leaves out passkeys that belong to another user.
 func (b *importing) takeRestOfUser(row ImportedUser) {
+	if row.SecondList {
+		row.Refused = true
+		b.userOfSecondList(row)
+		return
+	}
+
 	rec, _ := b.known(iam.ImportUser, row.User.ID)
 	old, _ := b.tx.User(row.User.ID)
 	row.LeavesFactor = row.LeavesFactor || b.hasPasskeyOfOtherUser(row)

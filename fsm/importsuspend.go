@@ -255,7 +255,7 @@ func (c *ImportBatch) RefuseInvalid(r *store.Reader) []ImportNote {
 		row.Refused, row.User.Username, row.User.DirectoryName = true, key.ID.String(), "" // the account keeps its names
 		if checkImportedUser(row) == nil && len(store.Encode(&row)) <= partBytes {
 			c.Users = append(c.Users, row)
-		} else {
+		} else if !row.SecondList || !row.User.Active {
 			c.Blocked = append(c.Blocked, BlockedAccount{ImportedKey: key, Disabled: !row.User.Active})
 		}
 	}

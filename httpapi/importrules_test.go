@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -153,10 +154,14 @@ func TestRowFindsItsPersonInAnyFileImport(t *testing.T) {
 		"50008,p8,p8@x.example,perhaps\n" + // unreadable
 		"50009,p9,p9@x.example,yes\n" +
 		"60010,p10,p10@x.example,no\n" // has inherited both names
-	report := s.upload(fileOf("staff-2.csv", staffHeader+staffRows(0, 6)+newcomers), "user +0 ~2 =7 !2")
-	if report.Source != "file-staff-1" {
+	file := fileOf("staff-2.csv", staffHeader+staffRows(0, 6)+newcomers)
+	if report := s.upload(file, "user +0 ~1 =8 !2"); report.Source != "file-staff-1" {
 		t.Errorf("the file continues %s", report.Source)
 	}
+	s.wantStandings(map[string]string{"p6": "false []", "p7": "true []", "p8": "true []", "p10": "true []"})
+
+	file.TakeOver = true
+	s.upload(file, "user +0 ~1 =8 !2")
 	s.wantStandings(map[string]string{
 		"p6": "false []", "p7": "none", "renamed": "true []", "p8": "false []", "p9": "true []", "p10": "true []",
 	})
@@ -166,43 +171,132 @@ func TestRowFindsItsPersonInAnyFileImport(t *testing.T) {
 	s.upload(fileOf("corrections.csv", corrections), "user +0 ~2 =0 !1")
 	s.wantStandings(map[string]string{"p0": "false []", "p10": "false []", "p1": "true []"})
 
+	// The corrections were a second list for p0, and the staff list says nothing new.
 	s.sendFile(completeFile("staff-3.csv", staffRows(0, 6)+"50007,renamed,p7@x.example,yes"))
-	s.wantStandings(map[string]string{"p0": "true []", "renamed": "true []", "p9": "false []"})
+	s.wantStandings(map[string]string{"p0": "false []", "renamed": "true []", "p9": "false []"})
+}
+
+func namedFile(name, text string) api.ImportFileRequest {
+	file := fileOf(name+".csv", text)
+	file.Name = name
+	return file
+}
+
+func fieldsWithRule(report api.ImportFileReport, rule string) (fields []string) {
+	for _, n := range report.Notes {
+		if n.Rule == rule {
+			fields = append(fields, n.Name+" "+n.Field)
+		}
+	}
+	return fields
 }
 
 func TestSecondListOverrulesNothing(t *testing.T) {
-	const staff = "id,username,email,is_active,groups\n" +
-		"ID0,p0,p0@x.example,no,Payroll\nID1,p1,p1@x.example,yes,Payroll\nID2,p2,p2@x.example,yes,Payroll"
-	const canteen = "username,email,is_active,groups\n" +
-		"p0,p0@x.example,yes,Payroll\np1,p1@x.example,yes,Canteen\np2,p2@x.example,no,Canteen\n"
-	const guests = "g0,,yes,\ng1,,yes,\ng2,,yes,\ng3,,yes,"
+	const staff = "id,username,email,is_active,groups,last_name\n" +
+		"ID0,p0,p0@x.example,no,Payroll,\nID1,p1,p1@x.example,yes,Payroll,Hill\nID2,p2,p2@x.example,yes,Payroll,"
+	const canteen = "username,email,is_active,groups,roles,last_name,phone\n" +
+		"p0,p0@x.example,yes,Payroll,,Dale,\np1,p1@x.example,yes,Canteen,cook,Dale,+15550100\np2,p2@x.example,no,Payroll,,,"
 
-	for name, idPrefix := range map[string]string{"numbers": "5000", "UUIDs": "7c9e6679-7425-40de-944b-e07fc1f90ae"} {
+	for name, ids := range map[string]*strings.Replacer{
+		"numbers": strings.NewReplacer("ID", "5000"),
+		"UUIDs":   strings.NewReplacer("ID", "7c9e6679-7425-40de-944b-e07fc1f90ae"),
+		"no IDs":  strings.NewReplacer("id,", "", "ID0,", "", "ID1,", "", "ID2,", ""),
+	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStack(t)
-			s.sendFile(fileOf("staff.csv", strings.ReplaceAll(staff, "ID", idPrefix)))
+			main := fileOf("staff.csv", ids.Replace(staff))
+			s.sendFile(main)
 
-			// The first file looks like a correction of the staff file, and the second is an import of its own.
-			for _, text := range []string{canteen, canteen + guests} {
-				s.sendFile(fileOf("canteen.csv", text))
-				s.wantStandings(map[string]string{"p0": "false [Payroll]", "p1": "true [Payroll]", "p2": "false [Payroll]"})
+			second := namedFile("canteen", canteen)
+			second.SuspendMissing = true
+			report := s.sendFile(second)
+
+			skipped := []string{"p0 is_active", "p1 last_name", "p1 roles", "p1 groups"}
+			if !slices.Equal(fieldsWithRule(report, api.RuleSecondList), skipped) || len(report.UncoveredPeople) != 3 {
+				t.Errorf("the report is %+v", report)
 			}
+
+			// The second list stays one without its name, and neither list undoes the other.
+			for _, file := range []api.ImportFileRequest{fileOf("canteen.csv", canteen), main} {
+				s.sendFile(file)
+				s.wantStandings(map[string]string{
+					"p0": "false [Payroll]", "p1": "true [Canteen Payroll]", "p2": "false [Payroll]",
+				})
+			}
+
+			p0, p1 := s.imported("p0"), s.imported("p1")
+			if p0.LastName != "Dale" || p1.LastName != "Hill" || p1.Phone == "" || slices.Contains(p1.Roles, "cook") {
+				t.Errorf("p0 is %+v, and p1 %+v", p0, p1)
+			}
+
+			get[api.User](s, patch("/admin/users/p2", `{"is_active":true}`).as(s.admin.AccessToken))
+			s.sendFile(second)
+			s.wantStandings(map[string]string{"p2": "true [Payroll]"})
+
+			main.Content, main.SuspendMissing = main.Content[:bytes.LastIndexByte(main.Content, '\n')], true
+			if report = s.sendFile(main); !slices.Equal(report.MissingPeople, []string{"p2"}) {
+				t.Errorf("the report is %+v", report)
+			}
+
+			second.Content, second.TakeOver = bytes.Replace(second.Content, []byte("Canteen"), []byte("Cooks"), 1), true
+			s.sendFile(second)
+			s.wantStandings(map[string]string{"p1": "true [Cooks]"})
 		})
 	}
 }
 
-func TestListWithAnotherNameEnablesNoLeaver(t *testing.T) {
-	const header, colleague = "username,email,is_active\n", "\np1,p1@x.example,yes"
+func TestFileUnderAnotherName(t *testing.T) {
+	rows := func(count int, groups string) string {
+		return "id,username,email,is_active,groups\n" + strings.ReplaceAll(staffRows(0, count), "\n", ","+groups+"\n")
+	}
 
 	s := newStack(t)
-	for _, step := range []struct{ file, says, want string }{
-		{"staff-2027-01-08.csv", "no", "false []"},
-		{"canteen.csv", "yes", "false []"},
-		{"Staff 2027-01-09.csv", "yes", "true []"},
-		{"corrected.csv", "no", "false []"},
-	} {
-		s.sendFile(fileOf(step.file, header+"p0,p0@x.example,"+step.says+colleague))
-		s.wantStandings(map[string]string{"p0": step.want, "p1": "true []"})
+	s.sendFile(fileOf("staff-january.csv", rows(20, "Payroll;Sales")))
+	s.sendFile(fileOf("staff-february.csv", rows(20, "Sales")))
+	s.wantStandings(map[string]string{"p0": "true [Sales]"})
+
+	report := s.sendFile(fileOf("first-aiders.csv", rows(9, "Aid")))
+	if report.SkippedRemovals != 9 || report.Source != "file-staff-january" {
+		t.Errorf("the report is %+v", report)
+	}
+	s.wantStandings(map[string]string{"p0": "true [Aid Sales]"})
+
+	half := fileOf("staff-march.csv", rows(10, "Desk"))
+	half.SuspendMissing, half.MostSuspended = true, 10
+	s.sendFile(half)
+	s.wantStandings(map[string]string{"p0": "true [Aid Desk]", "p10": "false [Sales]"})
+
+	// The leavers don't count.
+	s.sendFile(fileOf("staff-april.csv", rows(6, "Yard")))
+	s.wantStandings(map[string]string{"p0": "true [Aid Yard]"})
+}
+
+func TestProtectedGroupThatWasTakenAwayRefusesNoRow(t *testing.T) {
+	s := newStack(t)
+	get[api.Group](s, post("/admin/groups", `{"name":"Finance","protected":true}`).as(s.admin.AccessToken))
+
+	first := fileOf("staff.csv", "username,groups\nada,Finance")
+	first.Administrators = true
+	s.sendFile(first)
+	get[api.MembersChanged](s, patch("/admin/groups/Finance/members", `{"remove":["ada"]}`).as(s.admin.AccessToken))
+
+	s.sendFile(fileOf("staff.csv", "username,groups\nada,Finance;Sales"))
+	s.wantStandings(map[string]string{"ada": "true [Sales]"})
+}
+
+func TestLostAttributeLeavesAClaimWithoutValue(t *testing.T) {
+	s := newStack(t)
+	const shop = `{"client_id":"shop","name":"Shop","claims":{"limit":{"from":"attributes.limit","type":"number"}}}`
+	s.run([]scenario{{"the client", post("/admin/clients", shop).as(s.admin.AccessToken), 201, nil, nil}})
+
+	file := fileOf("staff.csv", "username,desk,limit\nshort\nlong,,"+strings.Repeat("9", 5000)+"\nempty,,\n")
+	file.Columns = map[string]string{"limit": "attributes.limit", "desk": "attributes.desk"}
+	s.upload(file, "user +3 ~0 =0 !0")
+
+	for name, want := range map[string]string{"short": "map[limit:withheld]", "long": "map[limit:withheld]", "empty": "map[]"} {
+		if got := fmt.Sprint(s.imported(name).Attributes); got != want {
+			t.Errorf("%s has %s", name, got)
+		}
 	}
 }
 
@@ -236,7 +330,10 @@ func TestDeletedPersonStaysAwayUnderAnyID(t *testing.T) {
 	s := newStack(t)
 	s.sendFile(fileOf("staff.csv", "username,email\np0,p0@x.example"))
 	s.sendFile(fileOf("newcomers.csv", staffHeader+staffRows(1, 2)))
-	s.sendFile(fileOf("staff.csv", staffHeader+staffRows(0, 2)))
+
+	both := fileOf("staff.csv", staffHeader+staffRows(0, 2))
+	both.TakeOver = true
+	s.sendFile(both)
 
 	file := fileOf("staff.csv", staffHeader+"50000,renamed,p0@x.example,yes\n"+staffRows(1, 2))
 	s.upload(file, "user +0 ~1 =1 !0")

@@ -25,6 +25,7 @@ func ImportFile(ctx context.Context, file *importfile.File, o Options, note func
 		Restart:        o.Restart,
 		MostSuspended:  o.MostSuspended,
 		SuspendMissing: o.FileIsComplete,
+		TakeOver:       o.TakeOver,
 		Note:           note,
 	}
 
@@ -79,7 +80,7 @@ func (s fileSender) Import(ctx context.Context, r api.ImportRequest) (api.Import
 	}
 
 	s.Options.FileOutcome.addChanges(answer)
-	if r.CountSignIns {
+	if r.CountSignIns && !r.RowsMissing {
 		isPostponed := func(u api.ImportUser) bool { return slices.Contains(answer.Postponed, u.ID) }
 		users := slices.DeleteFunc(r.Users, isPostponed)
 		s.Options.FileOutcome.addBatch(len(users)+s.countRefusedPeople(r), users, answer)

@@ -37,6 +37,8 @@ type Options struct {
 	KeepMissing bool
 	// FileIsComplete makes ImportFile suspend the users who are missing in the file.
 	FileIsComplete bool
+	// TakeOver makes ImportFile move the people of other files into this import.
+	TakeOver bool
 	// ConfirmsCopy makes the cluster remember [Source.Location] as the place to which the source has moved.
 	ConfirmsCopy bool
 	// FileOutcome, if not nil, is filled by ImportFile. For a database, see Report.Outcome.

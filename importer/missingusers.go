@@ -130,6 +130,9 @@ func (s *Sender) suspendMissing(ctx context.Context) error {
 	return s.suspend(ctx, s.missing, false)
 }
 
+// mostNamed bounds Report.MissingPeople.
+const mostNamed = 1000
+
 func (s *Sender) suspend(ctx context.Context, ids []string, disabledToo bool) error {
 	cursor := cmp.Or(s.State.Cursor, source.Position{Table: schema.Users.Name}.String())
 	for chunk := range slices.Chunk(ids, s.Options.Batch) {
@@ -139,6 +142,12 @@ func (s *Sender) suspend(ctx context.Context, ids []string, disabledToo bool) er
 		answer, err := s.Send(ctx, b.Request)
 		if err != nil {
 			return err
+		}
+
+		for _, note := range answer.Notes {
+			if note.Outcome == api.ImportUpdated && len(s.Report.MissingPeople) < mostNamed {
+				s.Report.MissingPeople = append(s.Report.MissingPeople, note.Name)
+			}
 		}
 
 		b.Refused = countNotes(answer, api.ImportUnchanged) - answer.AtBrake // such as the last administrator

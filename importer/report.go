@@ -33,6 +33,8 @@ type Report struct {
 	Outcome Outcome `json:"outcome"`
 	// MissingUsers counts the users of earlier runs who have no row any more, and had access until this run.
 	MissingUsers int `json:"missing_users,omitempty"`
+	// MissingPeople has the usernames of up to 1,000 of those whom the run suspends.
+	MissingPeople []string `json:"missing_people,omitempty"`
 }
 
 // Counts are the rows of one kind.

@@ -47,6 +47,7 @@ func (a *API) importFile(ctx context.Context, x *engine.Exchange, r api.ImportFi
 			DryRun:         r.DryRun,
 			MostSuspended:  r.MostSuspended,
 			SuspendMissing: r.SuspendMissing,
+			TakeOver:       r.TakeOver,
 		})
 	}
 

@@ -124,6 +124,12 @@ type Imported struct {
 	Factors []ID `cbor:"12,keyasint,omitempty"`
 	// Memberships are the sources and ends that a user's roles and groups had at the source.
 	Memberships []MembershipTerms `cbor:"360,keyasint,omitempty"`
+	// ListedRoles and ListedGroups are those of the user's last row. Records of earlier releases lack them, so an empty
+	// list holds the zero ID, unless the field's mark says that it is empty.
+	ListedRoles  []ID `cbor:"20,keyasint,omitempty"`
+	ListedGroups []ID `cbor:"21,keyasint,omitempty"`
+	// SecondLists are the other files that have the user.
+	SecondLists []SecondList `cbor:"22,keyasint,omitempty"`
 	// SSHKeys are like Apps, for SSH keys.
 	SSHKeys []ID `cbor:"610,keyasint,omitempty"`
 
@@ -148,8 +154,8 @@ type Imported struct {
 	// SuspendedWithRow says that the suspended user's row was last seen unreadable.
 	SuspendedWithRow bool `cbor:"1552,keyasint,omitempty"`
 	// Given are the scopes that a role's or client's row names, or the roles and parents of a group's row. While a
-	// role or group is paused, they are those that it has lost. For a user, they are the lost roles and groups
-	// that are paused, or that a database has taken all at once.
+	// role or group is paused, they are those that it has lost. For a user, until ImportsFollowEachMembership,
+	// they are the lost roles and groups that are paused, or that a database has taken all at once.
 	Given []ID `cbor:"1553,keyasint,omitempty"`
 	// Missing says that the import has kept the user, scope, role or group although its row is gone.
 	Missing bool `cbor:"1549,keyasint,omitempty"`

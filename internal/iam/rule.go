@@ -41,6 +41,9 @@ const (
 	RuleEmpty         Rule = "empty"          // a value that selects or limits is empty
 	RuleNewerFormat   Rule = "newer_format"   // a later release wrote the file
 	RuleMaxMembership Rule = "max_membership" // a membership would last longer than its group allows
+
+	RuleSecondList     Rule = "second_list"     // a difference was skipped, because the user belongs to another import
+	RuleSkippedRemoval Rule = "skipped_removal" // a file with few of the import's people has taken no membership away
 )
 
 // RuleUnknown is the rule for a name or id that no resource of a kind has, such as unknown_role or unknown_api_key.

@@ -29,3 +29,7 @@ const YesAndNoAreAudited VersionRule = 13
 // RefusedRowsWithholdValues means that a refused row leaves WithheldValue in a changed attribute that a number or boolean
 // claim reads.
 const RefusedRowsWithholdValues VersionRule = 13
+
+// ImportsFollowEachMembership means that an import applies only the source's additions and removals of roles and groups,
+// audits those of its newcomers, and knows second lists and partial lists.
+const ImportsFollowEachMembership VersionRule = 13

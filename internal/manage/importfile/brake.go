@@ -14,7 +14,7 @@ func (f *parsedFile) countSuspensions(ctx context.Context, to Cluster, o Run) (i
 	}
 
 	counter := &suspensionCounter{Cluster: to}
-	trial := Run{OnConflict: o.conflictRuleOfTrials(), Batch: o.Batch, DryRun: true}
+	trial := Run{OnConflict: o.conflictRuleOfTrials(), Batch: o.Batch, DryRun: true, TakeOver: o.TakeOver}
 
 	err := f.newRun(counter, trial).all(ctx)
 	return counter.users, err

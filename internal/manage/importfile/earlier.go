@@ -6,16 +6,14 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// This file finds the earlier import that a file continues. That decides only which import gets the newcomers, and
-// whose people can be missing. Each row finds its own person, in any import of a file.
+// This file finds the earlier import that a file continues. Each row finds its own person, in any import of a file.
+// For the people of other imports, the file is a second list.
 
 // sampledUsers is how many people of a file are compared with the cluster's.
 const sampledUsers = 500
@@ -72,9 +70,10 @@ func (f *parsedFile) lookUpSample(ctx context.Context, to Cluster, detectedOrgan
 	return answer.Matches, err
 }
 
-// recognize gives a file of mostly known people the name of the import that has the most of them. The operator's name
-// stays, and so does a realm's, or one whose import has any of the people.
-func (f *parsedFile) recognize(ctx context.Context, to Cluster) error {
+// recognize finds the import that a file continues, unless the operator or a realm has named it. That is the import of
+// the file's name, if it has any of the people, or else the one with the most of them. A file begins a new import
+// unless most of its people are known, or it has most people of that import.
+func (f *parsedFile) recognize(ctx context.Context, to Cluster, o Run) error {
 	if f.o.Name != "" || f.format == api.FormatKeycloak {
 		return nil
 	}
@@ -93,20 +92,29 @@ func (f *parsedFile) recognize(ctx context.Context, to Cluster) error {
 		}
 	}
 
-	if matches[f.source] == 0 && 2*known > len(f.sample.chosen()) {
-		f.hasOtherName = !isNamedAlike(f.source, best)
-		f.source, f.isRecognized = best, true
+	if err != nil || known == 0 || matches[f.source] > 0 {
+		return err
+	}
+
+	own, sampled := f.source, len(f.sample.chosen())
+	f.source, f.isRecognized = best, true
+	lead, err := f.leadOverMissing(ctx, to, o, matches[best]*f.rows/sampled)
+
+	f.isPart = lead < 0
+	if lead <= 0 && 2*known <= sampled {
+		f.source, f.isRecognized, f.isPart, f.earlier = own, false, false, nil
 	}
 	return err
 }
 
-// changingParts matches what differs between the imports of one list's nightly files: numbers, and the digest of sourceOf.
-var changingParts = regexp.MustCompile(`-[0-9a-f]{8}$|[^a-z]`)
-
-// isNamedAlike tells whether two imports' names have letters, and the same ones.
-func isNamedAlike(a, b string) bool {
-	letters := func(source string) string {
-		return changingParts.ReplaceAllString(strings.ToLower(strings.TrimPrefix(source, sourcePrefix)), "")
+// leadOverMissing returns how many more people of the import are in the file than missing. Missing people who have no
+// access don't count, or years of leavers would outnumber the staff. A clear estimate of the shared people spares a trial.
+func (f *parsedFile) leadOverMissing(ctx context.Context, to Cluster, o Run, estimate int) (int, error) {
+	if err := f.listEarlierUsers(ctx, to); err != nil || 3*estimate >= 2*len(f.earlier) {
+		return 2*estimate - len(f.earlier), err
 	}
-	return letters(a) != "" && letters(a) == letters(b)
+
+	trial := f.newRun(to, Run{OnConflict: o.conflictRuleOfTrials(), Batch: o.Batch, DryRun: true, isReported: true})
+	err := trial.all(ctx)
+	return len(f.earlier) - len(trial.missing) - trial.report.Missing, err
 }

@@ -79,8 +79,10 @@ type parsedFile struct {
 	detectedOrganization bool
 	// isRecognized says that source is the import that has the most of the file's people, not the file's own name.
 	isRecognized bool
-	// hasOtherName is for api.ImportPartial.
-	hasOtherName bool
+	// isPart says that a recognized file has under half of that import's people; see api.ImportPartial.AddsOnly.
+	isPart bool
+	// earlier caches the users of the import that source names, from before the run.
+	earlier map[string]bool
 	survey
 }
 

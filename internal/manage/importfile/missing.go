@@ -10,14 +10,17 @@ import (
 
 // A file may have only a part of an import's people. So the others are counted, and suspended only on request.
 
-// listEarlierUsers fills run.missing with all users of the import. Each batch then takes out its own.
-func (r *run) listEarlierUsers(ctx context.Context) error {
-	r.missing = map[string]bool{}
+// listEarlierUsers reads all users of the import once. A run takes its rows out of a copy, and the rest are missing.
+func (f *parsedFile) listEarlierUsers(ctx context.Context, to Cluster) error {
+	if f.earlier != nil {
+		return nil
+	}
 
+	f.earlier = map[string]bool{}
 	for after := ""; ; {
-		page, err := r.to.Users(ctx, r.file.source, after)
+		page, err := to.Users(ctx, f.source, after)
 		for _, id := range page.IDs {
-			r.missing[id] = true
+			f.earlier[id] = true
 		}
 
 		if after = page.Next; err != nil || after == "" {
@@ -30,16 +33,18 @@ func (r *run) listEarlierUsers(ctx context.Context) error {
 func (r *run) settleMissing(ctx context.Context) error {
 	// The low limit stops each user at the brake, which spares the cluster trying to suspend them.
 	trial := api.ImportRequest{DryRun: true, MostSuspended: 1, ExpectedSuspensions: 2}
-	found, err := r.sendMissing(ctx, trial)
+	found, names, err := r.sendMissing(ctx, trial)
 
+	r.report.MissingPeople = names[:min(len(names), keptNotes)]
 	r.report.Missing = found.Suspended + found.AtBrake
 	if err != nil || r.report.Missing == 0 || !r.o.SuspendMissing {
 		return err
 	}
 
 	users := r.countsOf(kindUser)
-	effects, err := r.sendMissing(ctx, api.ImportRequest{
+	effects, _, err := r.sendMissing(ctx, api.ImportRequest{
 		DryRun:              r.o.DryRun,
+		CountSignIns:        r.o.CountSignIns,
 		MostSuspended:       r.o.MostSuspended,
 		ExpectedSuspensions: r.report.Missing + users.Suspended + users.AtBrake,
 	})
@@ -48,16 +53,25 @@ func (r *run) settleMissing(ctx context.Context) error {
 	return err
 }
 
-func (r *run) sendMissing(ctx context.Context, request api.ImportRequest) (sum api.RefusalEffects, err error) {
+// sendMissing also returns the sorted names of the missing users who had access.
+func (r *run) sendMissing(
+	ctx context.Context, request api.ImportRequest,
+) (sum api.RefusalEffects, names []string, err error) {
 	request.Source, request.OnConflict, request.RowsMissing = r.file.source, api.ConflictSkip, true
 	request.After, request.Cursor = r.cursor, r.cursorAt(placeEnd)
 
 	for request.BlockedUsers = range slices.Chunk(slices.Sorted(maps.Keys(r.missing)), usualBatch) {
 		answer, err := r.to.Import(ctx, request)
 		if err != nil {
-			return sum, err
+			return sum, nil, err
 		}
+
 		sum = sum.Plus(answer.RefusalEffects)
+		for _, note := range answer.Notes {
+			names = append(names, note.Name)
+		}
 	}
-	return sum, nil
+
+	slices.Sort(names)
+	return sum, names, nil
 }

@@ -170,7 +170,15 @@ func (r *row) setAttribute(name, value string) {
 	all[name] = value
 	if len((&iam.Profile{Attributes: all}).CheckExtension()) > 0 {
 		delete(all, name)
+		r.loseAttribute(name)
 		r.note("attributes", "an attribute was left out: its value is too long, or its name has characters other than letters, digits and . : _ -")
+	}
+}
+
+// loseAttribute keeps a claim's default from standing in for a value that the file was meant to have.
+func (r *row) loseAttribute(name string) {
+	if len(r.user.LostAttributes) < iam.MaxAttributes && iam.IsProfileField(iam.AttributePrefix+name) {
+		r.user.LostAttributes = append(r.user.LostAttributes, name)
 	}
 }
 

@@ -34,6 +34,8 @@ type Run struct {
 	MostSuspended int
 	// SuspendMissing says that the file has all people of its import.
 	SuspendMissing bool
+	// TakeOver is api.ImportPartial.TakeOver.
+	TakeOver bool
 	// CountSignIns sets that field in the requests that the report counts.
 	CountSignIns bool
 
@@ -100,7 +102,8 @@ func (f *parsedFile) askCluster(ctx context.Context, to Cluster, o *Run) (err er
 		return err
 	}
 
-	if err := f.recognize(ctx, to); err != nil {
+	f.earlier = nil
+	if err := f.recognize(ctx, to, *o); err != nil {
 		return err
 	}
 
@@ -166,9 +169,10 @@ func (r *run) all(ctx context.Context) error {
 	}
 
 	if r.o.isReported && !r.report.Resumed {
-		if err := r.listEarlierUsers(ctx); err != nil {
+		if err := r.file.listEarlierUsers(ctx, r.to); err != nil {
 			return err
 		}
+		r.missing = maps.Clone(r.file.earlier)
 	}
 
 	if err := r.file.each(func(one *row) error { return r.take(ctx, one) }); err != nil {
@@ -318,7 +322,8 @@ func (r *run) send(ctx context.Context, place string) error {
 	partial.HasHeaders = r.file.columns != nil
 	partial.IDsCountLines = r.file.idsCountLines
 	partial.Recognized = r.file.isRecognized
-	partial.OtherName = r.file.hasOtherName
+	partial.AddsOnly = r.file.isPart
+	partial.TakeOver = r.o.TakeOver
 	partial.MayPostpone = r.continues && !r.hasReadAll && !r.o.DryRun
 	request.Partial = &partial
 

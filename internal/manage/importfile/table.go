@@ -218,6 +218,8 @@ func (r *row) refuseShortRow(lacking []column) {
 			"If the cell is meant to be empty, add the separators", printable(c.header))
 
 		switch {
+		case strings.HasPrefix(c.field, iam.AttributePrefix):
+			r.loseAttribute(strings.TrimPrefix(c.field, iam.AttributePrefix))
 		case c.field == fieldOrganization:
 			r.refuseOrganization(reason)
 		case c.field == fieldOutsider, c.field == fieldRobot, c.field != "" && slices.Contains(restrictionFields, c.field):

@@ -50,7 +50,16 @@ func (t *tally) count(kind string, rows []*row, answer api.ImportResponse) (note
 		byID[n.ID] = append(byID[n.ID], n)
 	}
 
+	isUncovered := map[string]bool{}
+	for _, id := range answer.UncoveredIDs {
+		isUncovered[id] = true
+	}
+
 	for _, r := range rows {
+		if isUncovered[r.id] {
+			t.uncovered(r)
+		}
+
 		outcome, said := t.outcomeOf(r, byID[r.id])
 		if outcome == api.ImportRefused {
 			c.Refused++
@@ -115,7 +124,17 @@ func withResults(refusal iam.FieldError, r *row, fromCluster []api.ImportNote) i
 	return refusal
 }
 
+func (t *tally) uncovered(r *row) {
+	if t.report.Uncovered++; t.report.Uncovered <= keptNotes {
+		t.report.UncoveredPeople = append(t.report.UncoveredPeople, printable(r.name))
+	}
+}
+
 func (t *tally) keep(n api.ImportFileNote) {
+	if n.Rule == api.RuleSkippedRemoval {
+		t.report.SkippedRemovals++
+	}
+
 	taken := n.Rule == api.RuleTaken || n.Rule == api.RuleDuplicate
 	if t.conflict == nil && taken && n.Outcome == api.ImportRefused {
 		t.conflict = &Error{Line: n.Line, Reason: n.Field + ": " + n.Reason + ", so nothing was imported"}

@@ -46,6 +46,7 @@ func (f *parsedFile) findUnused(ctx context.Context, to Cluster, o Run) (map[nam
 
 	const trialBatch = 200
 	trial := f.newRun(to, Run{OnConflict: o.conflictRuleOfTrials(), Batch: min(o.Batch, trialBatch), DryRun: true})
+	trial.o.TakeOver = o.TakeOver
 	trial.accepted = func(user *row) {
 		for _, named := range membershipsOf(user) {
 			delete(unused, named)

@@ -16,7 +16,7 @@ import (
 // clientsWithAttributeClaims reads no client for a batch without attributes.
 func (s Service) clientsWithAttributeClaims(r api.ImportRequest) (clients []iam.Client, err error) {
 	isAttribute := func(field string) bool { return strings.HasPrefix(field, iam.AttributePrefix) }
-	hasAttributes := func(u api.ImportUser) bool { return u.Attributes != nil }
+	hasAttributes := func(u api.ImportUser) bool { return u.Attributes != nil || len(u.LostAttributes) > 0 }
 	namesAttributes := r.Partial != nil && slices.ContainsFunc(r.Partial.Fields, isAttribute)
 	if !namesAttributes && !slices.ContainsFunc(r.Users, hasAttributes) {
 		return nil, nil
@@ -80,6 +80,22 @@ func renameAttribute(rows []api.ImportUser, from, to string) {
 			delete(attributes, from)
 			attributes[to] = value
 			rows[i].Attributes = &attributes
+		}
+	}
+}
+
+// withholdLostValues keeps the default of a claim from replacing a value that the source has, or was meant to have.
+func withholdLostValues(rows []api.ImportUser, clients []iam.Client) {
+	for _, c := range iam.TypedClaimsOf(clients) {
+		isRead := func(name string) bool { return strings.EqualFold(name, c.Attribute) }
+		withheld := iam.Profile{Attributes: map[string]string{c.Attribute: iam.WithheldValue}}
+
+		for i := range rows {
+			if slices.ContainsFunc(rows[i].LostAttributes, isRead) {
+				sent := iam.ProfileChange(rows[i].ProfileChange).Profile()
+				sent, _ = sent.WithFields([]string{iam.AttributePrefix + c.Attribute}, withheld)
+				rows[i].Attributes = &sent.Attributes
+			}
 		}
 	}
 }

@@ -61,18 +61,26 @@ func (p *partialBatch) hasOtherAddress(a account, u *api.ImportUser) bool {
 	return (u.Email != "" || isRemoved) && !a.hasAddressOf(u)
 }
 
-// importOf returns the name of the import that has created the row's person, or "".
+// importOf returns the name of the import that has the row's person, or "". A second list finds its own people.
 func (p *partialBatch) importOf(u *api.ImportUser) string {
+	record := p.recordOfPerson(u)
+	if record.IsInSecondList(p.source) {
+		return p.source
+	}
+	return record.Source
+}
+
+func (p *partialBatch) recordOfPerson(u *api.ImportUser) iam.Imported {
 	id, _ := iam.ParseID(u.ID)
 	if a := p.account(id); a.Username != "" {
-		return a.record.Source
+		return a.record
 	}
 
 	id, _ = p.UserIDByUsername(u.Username)
 	if a := p.account(id); a.hasAddressOf(u) || a.hasHashOf(u) {
-		return a.record.Source
+		return a.record
 	}
-	return ""
+	return iam.Imported{}
 }
 
 func (p *partialBatch) userID(words ...string) iam.ID {
@@ -283,12 +291,8 @@ func (p *partialBatch) identify(u *api.ImportUser) (refusal string) {
 	}
 
 	if !isListed {
-		a := p.account(id)
-		if reason := p.whyListIsRefused(a, u, uuid); reason != "" {
+		if reason := p.settleList(p.account(id), u, uuid); reason != "" {
 			return reason
-		}
-		if a.record.Source != p.source && p.mayUpdate(id) && !a.hasIDBeyond(u, uuid) {
-			p.takenOver[id] = true
 		}
 	}
 	if len(rivals) == 0 {
@@ -325,6 +329,9 @@ func (p *partialBatch) identifyUsers(r *api.ImportRequest) {
 		sent := u.ID
 		reason := p.identify(&u)
 		id, _ := iam.ParseID(u.ID)
+		if p.uncovered[id] {
+			p.uncoveredIDs = append(p.uncoveredIDs, sent)
+		}
 
 		switch {
 		case reason != "":
@@ -332,7 +339,7 @@ func (p *partialBatch) identifyUsers(r *api.ImportRequest) {
 		case slices.Contains(p.SharedEmails, u.Email) && iam.Fold(p.account(id).Email) != iam.Fold(u.Email):
 			p.refuse(iam.ImportUser, u.ID, "email", api.RuleDuplicate, "is also in another person's row")
 			r.RefusedUsers = append(r.RefusedUsers, u)
-		case p.MayPostpone && p.needsNameOfOther(&u, id):
+		case p.MayPostpone && !p.uncovered[id] && p.needsNameOfOther(&u, id):
 			p.postponed = append(p.postponed, sent)
 		default:
 			identified = append(identified, u)
@@ -363,7 +370,7 @@ func (p *partialBatch) identifyRefusedUsers(r *api.ImportRequest) {
 		accounts[sent] = nil
 	}
 
-	r.BlockedUsers = blocked
+	r.BlockedUsers = slices.DeleteFunc(blocked, p.hasSecondListRow) // only their own import suspends them
 }
 
 // needsNameOfOther tells whether another user of a file has the row's username or address. A later row may free it.

@@ -19,6 +19,7 @@ func keepValidFields(rows []api.ImportUser, fields []string) (notes []api.Import
 		rows[i].ProfileChange = api.ProfileChange(sent.WithExtension(valid))
 
 		for _, field := range leftOut {
+			rows[i].LostAttributes = append(rows[i].LostAttributes, field[len(iam.AttributePrefix):])
 			notes = append(notes, api.ImportNote{
 				Kind:    iam.ImportUser.String(),
 				ID:      rows[i].ID,

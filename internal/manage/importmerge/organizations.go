@@ -88,7 +88,8 @@ func (p *partialBatch) refuseAccidentalMoves(r *api.ImportRequest) error {
 	isMoved := func(u api.ImportUser) bool {
 		id, _ := iam.ParseID(u.ID)
 		a := p.account(id)
-		if a.Username == "" || !p.mayUpdate(a.ID) || !a.Organization.IsZero() || u.Organization == nil {
+		staysPut := a.Username == "" || !p.mayUpdate(a.ID) || p.hasSecondListRow(u.ID)
+		if staysPut || !a.Organization.IsZero() || u.Organization == nil {
 			return false
 		}
 

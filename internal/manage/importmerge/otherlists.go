@@ -12,10 +12,39 @@ import (
 
 // A person can be in two lists, such as the staff's and the canteen's. This file keeps one from overruling the other.
 
-// hasIDBeyond tells whether the account got an ID from its list, but the row has none. uuid is the row's, or "".
-func (a account) hasIDBeyond(u *api.ImportUser, uuid string) bool {
-	hasID := a.ExternalID != "" || !a.ID.IsDerived()
-	return hasID && u.ExternalID == "" && uuid == ""
+// isSecondList tells whether the account belongs to another file's import, and stays there.
+func (p *partialBatch) isSecondList(a account) bool {
+	return a.Username != "" && a.record.Source != p.source && p.mayUpdate(a.ID) && !p.TakeOver
+}
+
+// settleList decides what a row may do to an account of another file. It returns a reason if the row must be refused.
+func (p *partialBatch) settleList(a account, u *api.ImportUser, uuid string) (refusal string) {
+	if reason := p.whyListIsRefused(a, u, uuid); reason != "" {
+		return reason
+	}
+
+	if p.isSecondList(a) {
+		p.uncovered[a.ID] = true
+	} else if a.record.Source != p.source && p.mayUpdate(a.ID) {
+		p.takenOver[a.ID] = true
+	}
+	return ""
+}
+
+// hasSecondListRow tells whether the state machine gets a user's row as that of a second list.
+func (s *settledRows) hasSecondListRow(user string) bool {
+	id, _ := iam.ParseID(user)
+	return s.knowsLists && s.uncovered[id]
+}
+
+// addStandings tells the state machine what each row may do, including the refused rows.
+func (in *incomingBatch) addStandings(partial *api.ImportPartial, settled *settledRows) {
+	for i := range in.batch.Users {
+		row := &in.batch.Users[i]
+		row.TakenOver = settled.takenOver[row.User.ID]
+		row.SecondList = settled.knowsLists && settled.uncovered[row.User.ID]
+		row.AddsOnly = settled.knowsLists && partial.AddsOnly
+	}
 }
 
 // whyListIsRefused returns "" unless a row would overrule the list that its account comes from.
@@ -32,12 +61,14 @@ func (p *partialBatch) whyListIsRefused(a account, u *api.ImportUser, uuid strin
 			"give the import another name. If this is the same person, first change the address in Keystone"
 	}
 
+	// Until the cluster knows second lists, it would apply all of a row.
 	var change string
 	switch {
-	case a.record.Source != p.source || (p.Recognized && a.hasIDBeyond(u, uuid)):
+	case p.knowsLists:
+	case p.isSecondList(a):
 		change = cmp.Or(p.changeThatLetsIn(a, u), p.changeOfMemberships(a, u))
-	case p.OtherName: // a correction, or another list of the same people
-		change = p.changeThatLetsIn(a, u)
+	case p.AddsOnly:
+		change = p.changeOfMemberships(a, u)
 	}
 	if change == "" {
 		return ""

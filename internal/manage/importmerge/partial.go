@@ -21,9 +21,12 @@ type settledRows struct {
 	sentIDs            map[string]string    // the ID that the caller has sent for each user, by the ID in the batch
 	disabled           []fsm.BlockedAccount // see identify
 	takenOver          map[iam.ID]bool      // for fsm.ImportedUser
+	uncovered          map[iam.ID]bool      // the users who stay with another file's import
+	knowsLists         bool                 // iam.ImportsFollowEachMembership is in force
 
 	// These are for api.ImportResponse.
 	userIDs, postponed []string
+	uncoveredIDs       []string
 	matches            map[string]int
 	earlierImport      string
 }
@@ -46,6 +49,7 @@ func (s settledRows) addTo(answer api.ImportResponse) api.ImportResponse {
 	answer.Unchanged, answer.Notes = answer.Unchanged+s.unchanged, append(s.notes, answer.Notes...)
 	answer.UserIDs, answer.Postponed, answer.Matches = s.userIDs, s.postponed, s.matches
 	answer.EarlierImport = s.earlierImport
+	answer.UncoveredIDs = s.uncoveredIDs
 
 	for i, n := range answer.Notes {
 		answer.Notes[i].ID = cmp.Or(s.sentIDs[n.ID], n.ID)
@@ -108,6 +112,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 	p.ImportPartial, p.onConflict = *r.Partial, r.OnConflict
 	p.stored, p.matches = map[iam.ID]iam.User{}, map[string]int{}
 	p.records, p.takenOver = map[fsm.ImportedKey]iam.Imported{}, map[iam.ID]bool{}
+	p.uncovered = map[iam.ID]bool{}
 	for _, field := range r.Partial.Fields {
 		p.sourceHas[field] = true
 	}
@@ -117,6 +122,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		p.names = login.NewNameSearch(reader)
 		settings, _ := reader.Settings()
 		p.defaultRole = settings.DefaultRole
+		p.knowsLists = reader.CommandVersion().Has(iam.ImportsFollowEachMembership)
 		p.identifyUsers(r)
 
 		r.Roles = slices.DeleteFunc(r.Roles, p.hasRole)
@@ -308,7 +314,9 @@ func (p *partialBatch) keepOmitted(u *api.ImportUser, stored iam.User) {
 	addressReturns := stored.Email == "" && fsm.RemovedVerifiedAddress(record, u.Email)
 	keepUnless(p.sourceHas["is_verified"], &u.Verified, addressReturns || (stored.Verified && iam.Fold(u.Email) == iam.Fold(stored.Email)))
 	keepUnless(p.sourceHas["is_active"], &u.Active, stored.Active || record.Unreadable)
-	p.keepDisabledByOtherColumns(u, stored, record)
+	if !p.hasSecondListRow(u.ID) {
+		p.keepDisabledByOtherColumns(u, stored, record)
+	}
 	keepUnless(p.sourceHas["first_name"], &u.FirstName, &stored.FirstName)
 	keepUnless(p.sourceHas["last_name"], &u.LastName, &stored.LastName)
 	keepUnless(p.sourceHas["display_name"], &u.DisplayName, &stored.DisplayName)

@@ -57,7 +57,16 @@ func (s Service) refuseProtectedGains(ctx context.Context, r *api.ImportRequest,
 				return false // the row is skipped later
 			}
 
-			field, reason := gains.refusal(u.Roles, groups, slices.Concat(stored.Roles, stored.Groups))
+			// A membership that was taken away in Keystone is no gain while the source keeps listing it.
+			record := recordOf(state, r.Source, u.ID)
+			listed := slices.Concat(record.ListedRoles, record.ListedGroups, record.SecondList(r.Source).Groups)
+
+			roles := u.Roles
+			if settled.hasSecondListRow(u.ID) { // it gives no role, and joins no organization
+				roles, groups = nil, u.Groups
+			}
+
+			field, reason := gains.refusal(roles, groups, slices.Concat(stored.Roles, stored.Groups, listed))
 			if reason != "" {
 				settled.refuse(iam.ImportUser, u.ID, field, api.RuleProtected, reason)
 				r.RefusedUsers = append(r.RefusedUsers, u)

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
 	"github.com/keystone-auth/keystone/internal/state"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // Service imports batches.
@@ -61,6 +62,9 @@ func (s Service) Import(
 		return answer, 0, err
 	}
 
+	withholdLostValues(r.Users, withClaims)
+	withholdLostValues(r.RefusedUsers, withClaims)
+
 	in := readImport(r, s.Accounts.Login.Now())
 	in.batch.WithholdGains = r.WithholdGains
 	in.batch.OnlyCredentials = r.OnlyCredentials
@@ -76,9 +80,10 @@ func (s Service) Import(
 	in.notes = append(in.notes, unreadable...)
 	in.batch.Blocked = append(blocked, settled.disabled...)
 
-	in.addOrigins(r.Users, settled)
+	in.addSpellings(r.Users)
 	in.noteClaimValues(r, withClaims)
 	in.addRefusedUsers(r.RefusedUsers)
+	in.addStandings(r.Partial, &settled)
 	in.nameFields(r)
 
 	if err := readKeys(r, &in.batch); err != nil {
@@ -107,11 +112,26 @@ func (s Service) Import(
 
 	answer = settled.addTo(in.response(r, out))
 	answer.Notes = append(answer.Notes, leftOut...)
-	return answer, index, nil
+	if r.RowsMissing {
+		err = s.nameUsers(answer.Notes)
+	}
+	return answer, index, err
 }
 
-// addOrigins tells the state machine which users come from another file, and how their organizations' keys are spelled.
-func (in *incomingBatch) addOrigins(users []api.ImportUser, settled settledRows) {
+// nameUsers adds the usernames to notes about missing rows, because the caller knows only their IDs.
+func (s Service) nameUsers(notes []api.ImportNote) error {
+	return s.State.Read(func(r *store.Reader) error {
+		for i := range notes {
+			id, _ := iam.ParseID(notes[i].ID)
+			u, _ := r.User(id)
+			notes[i].Name = u.Username
+		}
+		return nil
+	})
+}
+
+// addSpellings tells the state machine how the keys of the users' organizations are spelled.
+func (in *incomingBatch) addSpellings(users []api.ImportUser) {
 	spellings := map[iam.ID]string{}
 	for i := range users {
 		if key := users[i].Organization; key != nil {
@@ -121,7 +141,6 @@ func (in *incomingBatch) addOrigins(users []api.ImportUser, settled settledRows)
 
 	for i := range in.batch.Users {
 		row := &in.batch.Users[i]
-		row.TakenOver = settled.takenOver[row.User.ID]
 		if row.Organization != nil {
 			row.Organization.Spelling = spellings[row.Organization.ID]
 		}

@@ -371,6 +371,10 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 func printSummary(out io.Writer, r *importer.Report) {
 	sum := r.Sum()
 	printRefusalEffects(out, sum.RefusalEffects, r.DryRun)
+	if names := r.MissingPeople; len(names) > 0 {
+		cli.PrintWrapped(out, "Missing in the database: ", someOf(names, r.MissingUsers)+".")
+	}
+
 	refused := r.FailedRows()
 	what := ending(r.DryRun, r.Finished, refused)
 	if r.Finished && !r.DryRun && refused == 0 && r.Outcome.UnprovenKeys != "" {

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/importer"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/importfile"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
 )
@@ -31,7 +32,7 @@ const maxPiped = 128 << 20
 var (
 	fileFlags = []string{
 		"encoding", "column", "date-order", "ignore-unknown-status", "invite", "verify-addresses",
-		"administrators",
+		"administrators", "take-over",
 	}
 	databaseFlags = []string{"schema", "mapping", "answer", sampleKeyFlag, "sessions", "rate-limits", "latest-copy"}
 )
@@ -43,7 +44,7 @@ type fileImport struct {
 	dateOrder string
 	invite    string // the path of the file for invitation links
 
-	ignoreUnknownStatus, verifyAddresses, administrators bool
+	ignoreUnknownStatus, verifyAddresses, administrators, takeOver bool
 }
 
 func (i *fileImport) addFlags(f *pflag.FlagSet) {
@@ -57,6 +58,8 @@ func (i *fileImport) addFlags(f *pflag.FlagSet) {
 	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "mark every email address in the file as confirmed; use this only for your organization's own addresses")
 	f.BoolVar(&i.administrators, "administrators", false,
 		"let the file add people to protected roles and groups, such as those of administrators or for sudo")
+	f.BoolVar(&i.takeOver, "take-over", false,
+		"move the file's people into this import, if they belong to the import of another file")
 	f.StringVar(&i.invite, "invite", "", "create invitation links for imported people who have no password, and append the links to this CSV file")
 }
 
@@ -188,6 +191,7 @@ func (r *importRun) sendFile(ctx context.Context, cmd *cobra.Command, file *impo
 	r.o.Say = live.Say
 	r.o.Progress = showImportProgress(live)
 
+	r.o.TakeOver = r.file.takeOver
 	r.o.FileOutcome = &importer.Outcome{}
 	report, failure := importer.ImportFile(ctx, file, r.o, note)
 	live.End()
@@ -208,9 +212,20 @@ func (r *importRun) sendFile(ctx context.Context, cmd *cobra.Command, file *impo
 		failure = inviteImported(ctx, r.o.Nodes[0], report.Source, invitations, cmd.ErrOrStderr())
 	}
 	if failure == nil && !report.DryRun {
-		failure = refusedFileRowsError(ctx, r.o.Nodes, report)
+		failure = errors.Join(refusedFileRowsError(ctx, r.o.Nodes, report), skippedRemovalsError(report))
 	}
 	return errors.Join(r.fileError(path, failure), err)
+}
+
+// skippedRemovalsError makes a script notice that somebody has kept access that the file may have meant to end.
+func skippedRemovalsError(r api.ImportFileReport) error {
+	if r.SkippedRemovals == 0 {
+		return nil
+	}
+
+	return fmt.Errorf("the file has under half of the people of the import %[1]q, so it takes no role or group away. "+
+		"Skipped removals: %[2]d. To apply them, add --name %[1]s. If this is another list, give it its own --name",
+		strings.TrimPrefix(r.Source, iam.FileSourcePrefix), r.SkippedRemovals)
 }
 
 // refusedFileRowsError is refusedRowsError for a file. Only the cluster knows what an interrupted run has refused.

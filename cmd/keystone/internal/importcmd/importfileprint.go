@@ -63,13 +63,9 @@ func printFileImport(out io.Writer, r api.ImportFileReport, o importer.Options, 
 	printRefusalEffects(out, effectsOfFile(r), r.DryRun)
 	printFileNotes(out, r, notesFile)
 
-	if r.Missing > 0 {
-		advice := " If the file has everybody, add --suspend-missing."
-		if o.FileIsComplete {
-			advice = ""
-		}
-		cli.PrintWrapped(out, "Missing: ", plural.Count(r.Missing, "person of this import has", "people of this import have")+
-			" no row in the file."+advice)
+	printMissingPeople(out, r, o.FileIsComplete)
+	if err := skippedRemovalsError(r); err != nil && r.DryRun {
+		cli.PrintWrapped(out, "The import would fail: ", err.Error()+".")
 	}
 
 	if len(r.LeftBehind) > 0 {
@@ -107,6 +103,30 @@ func printFileImport(out io.Writer, r api.ImportFileReport, o importer.Options, 
 	fmt.Fprintln(out, ending(r.DryRun, r.Finished, refused)+".")
 }
 
+func printMissingPeople(out io.Writer, r api.ImportFileReport, suspends bool) {
+	if r.Missing > 0 {
+		advice := ". If the file has everybody, add --suspend-missing."
+		if suspends {
+			advice = ": " + someOf(r.MissingPeople, r.Missing) + "."
+		}
+		cli.PrintWrapped(out, "Missing: ", plural.Count(r.Missing, "person of this import has", "people of this import have")+
+			" no row in the file"+advice)
+	}
+
+	if r.Uncovered > 0 && suspends {
+		cli.PrintWrapped(out, "Not covered: ", "--suspend-missing won't notice when these people leave the file, because "+
+			"they belong to another import: "+someOf(r.UncoveredPeople, r.Uncovered)+". To cover them, add --take-over.")
+	}
+}
+
+// someOf lists names, which may be only the first ones of total.
+func someOf(names []string, total int) string {
+	if more := total - len(names); more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), more)
+	}
+	return strings.Join(names, ", ")
+}
+
 // printFileConflicts comes early, because the operator must decide each conflict of names.
 func printFileConflicts(out io.Writer, r api.ImportFileReport) {
 	at := slices.IndexFunc(r.Notes, func(n api.ImportFileNote) bool {
@@ -134,7 +154,8 @@ func printFileNotes(out io.Writer, r api.ImportFileReport, notesFile string) {
 		switch {
 		case n.Outcome == api.ImportRefused:
 			refused = append(refused, n)
-		case n.Field == "posix_name": // each one may need a change on hosts
+		case n.Rule == api.RuleSkippedRemoval && len(renamed) < shownReasons, // each one needs a decision
+			n.Field == "posix_name": // each one may need a change on hosts
 			renamed = append(renamed, n)
 		default:
 			key := [2]string{n.Field, n.Reason}

@@ -10,6 +10,11 @@ function summary({ created, updated, unchanged, refused, suspended = 0, restrict
 	return parts.map(([what, n]) => `${count.format(n)} ${what}`).join(", ");
 }
 
+function someOf(total = 0, names: string[] = []): string | false {
+	const shown = names.slice(0, 50);
+	return total > 0 && `${count.format(total)}: ${shown.join(", ")}${total > shown.length ? " and more" : ""}`;
+}
+
 // Report says what a file holds, and what came of it or would.
 export function Report({ report }: { report: Schemas["ImportFileReport"] }) {
 	return (
@@ -19,7 +24,8 @@ export function Report({ report }: { report: Schemas["ImportFileReport"] }) {
 					["File format", `${report.format}, ${report.encoding}`],
 					...report.counts.map((counts): [string, string] => [kinds[counts.kind] ?? counts.kind, summary(counts)]),
 					["Import", report.source],
-					["People who are missing in the file", Boolean(report.missing) && count.format(report.missing ?? 0)],
+					["People who are missing in the file", someOf(report.missing, report.missing_people)],
+					["People who stay with another import", someOf(report.uncovered, report.uncovered_people)],
 					["New organizations", Boolean(report.new_organizations?.length) && report.new_organizations?.join(", ")],
 					["People who change their organization", Boolean(report.moved) && count.format(report.moved ?? 0)],
 					["People without a password", report.without_password > 0 && `${count.format(report.without_password)}. Invite them, so that they can choose a password`],

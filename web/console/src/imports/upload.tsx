@@ -11,7 +11,7 @@ import { useUnsaved } from "../ui/unsaved";
 import { EncodingChoice } from "./encoding";
 import { Report } from "./report";
 
-type Options = Pick<Schemas["ImportFileRequest"], "name" | "on_conflict" | "encoding" | "date_order" | "columns" | "ignore_unknown_status" | "verify_addresses" | "administrators" | "most_suspended" | "suspend_missing">;
+type Options = Pick<Schemas["ImportFileRequest"], "name" | "on_conflict" | "encoding" | "date_order" | "columns" | "ignore_unknown_status" | "verify_addresses" | "administrators" | "most_suspended" | "suspend_missing" | "take_over">;
 
 interface Upload {
 	file: File;
@@ -21,11 +21,11 @@ interface Upload {
 
 const largest = 16 * 1024 * 1024;
 
-async function send({ file, options: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended, suspend_missing }, dry }: Upload) {
+async function send({ file, options: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended, suspend_missing, take_over }, dry }: Upload) {
 	if (file.size > largest) {
 		throw { error_description: "The file is larger than 16 MB. Import it on the command line: keystone import --from FILE" };
 	}
-	return must(call.POST("/api/v1/admin/import/file", { body: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended, suspend_missing, file_name: file.name, content: await base64Of(file), dry_run: dry } }));
+	return must(call.POST("/api/v1/admin/import/file", { body: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended, suspend_missing, take_over, file_name: file.name, content: await base64Of(file), dry_run: dry } }));
 }
 
 // UploadCard imports a file, and only with the options whose preview is on the screen.
@@ -146,6 +146,24 @@ export function UploadCard() {
 					onChange={({ target }) => preview(file, { ...options, suspend_missing: target.checked })}
 				/>
 			)}
+			{file && !imported && (Boolean(last?.uncovered) || options.take_over) && (
+				<Check
+					label="Move the people of other imports into this import"
+					name="take_over"
+					hint="Turn this on only if this file is their main list. Otherwise it can only add them to groups, fill their empty fields and disable them."
+					checked={options.take_over ?? false}
+					disabled={importing}
+					onChange={({ target }) => preview(file, { ...options, take_over: target.checked })}
+				/>
+			)}
+			{file && report && Boolean(report.skipped_removals) && (
+				<Note tone="warn">
+					This file has under half of the people of the import “{report.source}”, so it takes no role or group away. If it is another list, give it its own name under “More options”.{" "}
+					<button type="button" onClick={() => preview(file, { ...options, name: report.source })}>
+						Preview the removals
+					</button>
+				</Note>
+			)}
 			{report && at_brake > 0 && <Note tone="warn">So many rows are unreadable or missing that it looks like a mistake. {at_brake} of these people keep their access. Correct the file, or choose to suspend them.</Note>}
 			{file && (at_brake > 0 || (!imported && Boolean(options.most_suspended))) && (
 				<Check
@@ -204,7 +222,7 @@ function Outcome({ report }: { report: Schemas["ImportFileReport"] }) {
 		return <Note tone="bad">{losses ? `Every row was refused. ${losses}` : "Nothing was imported, because every row was refused."} Correct the rows, and import the file again.</Note>;
 	}
 	return report.finished ? (
-		<Note tone={refused > 0 ? "warn" : "good"}>
+		<Note tone={refused > 0 || report.skipped_removals ? "warn" : "good"}>
 			{refused > 0 ? `The file was imported, except for the refused rows below. ${losses} Correct the rows, and import the file again.` : "The file was imported."}{" "}
 			{report.without_password > 0 ? <Link href="/users?state=no-password">Select and invite the people who have no password</Link> : <Link href="/users">Show the people</Link>}
 		</Note>
