@@ -114,6 +114,8 @@ services:
       KEYSTONE_BACKUP_PASSPHRASE:
       KEYSTONE_METRICS_TOKEN:
       KEYSTONE_TOKEN:
+      KEYSTONE_TOKEN_CLIENT:
+      KEYSTONE_TOKEN_SECRET_FILE:
     working_dir: /work
     # With a /tmp of its own, a backup that you save there would vanish with the container.
     volumes: ["node-1:/data", "secret:/run/secrets/keystone:ro", "${CLI_FOLDER:-.}:/work", "/tmp:/tmp"]

@@ -25,7 +25,7 @@ func (c *Client) Refresh(ctx context.Context, r api.RefreshRequest) (out api.Tok
 
 // ServiceToken obtains a token for a client itself.
 func (c *Client) ServiceToken(ctx context.Context, r api.ServiceTokenRequest) (out api.TokenResponse, err error) {
-	if w := c.workload(); w != nil {
+	if w := c.workload(); w != nil && r.ClientSecret == "" { // with a secret, the request is for another client
 		if out, err = w.exchange(ctx, r); err != nil {
 			return out, unreached(err)
 		}

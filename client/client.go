@@ -99,11 +99,23 @@ func (c *Client) At(address string) (*Client, error) {
 		return nil, err
 	}
 
-	other.header = c.header.Clone()
-	if w := c.workload(); w != nil {
-		return other.WithTokenFile(w.clientID, w.path), nil
+	return c.Through(other.base, other.http.Transport), nil
+}
+
+// Through is At for a caller that makes the connections itself. The address must begin with http:// or https://.
+func (c *Client) Through(address string, transport http.RoundTripper) *Client {
+	other := &Client{
+		base:   strings.TrimRight(address, "/"),
+		http:   &http.Client{Transport: transport},
+		header: c.header.Clone(),
+		roots:  c.roots,
 	}
-	return other, nil
+
+	if w := c.workload(); w != nil {
+		other = other.withServiceTokens(w.identity)
+		other.workload().held.Store(w.held.Load()) // a node without a majority issues none
+	}
+	return other
 }
 
 // WithCredentials returns a client that presents client credentials as HTTP Basic. Both values are form-encoded first

@@ -37,6 +37,32 @@ func (noAccessTokenError) Is(target error) bool { return target == errTokenFile 
 // [Client.ServiceToken] exchanges the platform's token for a service token. All other calls present such a service token, which
 // the client renews by itself. The file is read for each exchange, so the platform can replace it at any time.
 func (c *Client) WithTokenFile(clientID, path string) *Client {
+	return c.withServiceTokens(identity{clientID: clientID, path: path})
+}
+
+// WithClientSecret returns a client that presents a service token, which it gets with the secret and renews by itself.
+func (c *Client) WithClientSecret(clientID, secret string) *Client {
+	return c.withServiceTokens(identity{clientID: clientID, secret: secret})
+}
+
+// OwnToken returns the service token that a client of [Client.WithClientSecret] or [Client.WithTokenFile] presents.
+func (c *Client) OwnToken(ctx context.Context) (string, error) {
+	w := c.workload()
+	if w == nil {
+		return "", errors.New("this client gets no service tokens by itself")
+	}
+
+	held, err := w.serviceToken(ctx)
+	if err != nil {
+		return "", unreached(err)
+	}
+	return held.token, nil
+}
+
+// identity is how a client proves who it is: with its secret, or else with the platform's token in the file at path.
+type identity struct{ clientID, secret, path string }
+
+func (c *Client) withServiceTokens(id identity) *Client {
 	next := c.http.Transport
 	if earlier, ok := next.(*workloadTransport); ok {
 		next = earlier.next
@@ -49,8 +75,7 @@ func (c *Client) WithTokenFile(clientID, path string) *Client {
 		Transport: &workloadTransport{
 			next:     next,
 			endpoint: c.base + "/oauth2/token",
-			clientID: clientID,
-			path:     path,
+			identity: id,
 			renewing: make(chan struct{}, 1),
 		},
 		// A redirect would send the service token to an address that nobody has configured.
@@ -59,7 +84,7 @@ func (c *Client) WithTokenFile(clientID, path string) *Client {
 	return &changed
 }
 
-// workload returns nil unless the client authenticates with a token file.
+// workload returns nil unless the client gets its own service tokens.
 func (c *Client) workload() *workloadTransport {
 	if w, ok := c.http.Transport.(*workloadTransport); ok && c.header.Get("Authorization") == "" {
 		return w
@@ -69,9 +94,9 @@ func (c *Client) workload() *workloadTransport {
 
 // workloadTransport adds a service token to each request that has no other credentials.
 type workloadTransport struct {
-	next           http.RoundTripper
-	endpoint       string
-	clientID, path string
+	next     http.RoundTripper
+	endpoint string
+	identity
 
 	renewing chan struct{} // a lock whose waiters can give up
 	held     atomic.Pointer[heldToken]
@@ -161,22 +186,26 @@ func (w *workloadTransport) serviceToken(ctx context.Context) (*heldToken, error
 	return held, nil
 }
 
-// exchange gets a service token for the platform's token.
+// exchange gets a service token for the secret or the platform's token.
 func (w *workloadTransport) exchange(ctx context.Context, r api.ServiceTokenRequest) (out api.TokenResponse, err error) {
-	assertion, err := readTokenFile(w.path)
-	if err != nil {
-		return out, err
-	}
-
 	form := url.Values{
-		"grant_type":            {"client_credentials"},
-		"client_id":             {w.clientID},
-		"resource":              r.Audience, // unlike audience, it may repeat
-		"client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"},
-		"client_assertion":      {assertion},
+		"grant_type": {"client_credentials"},
+		"client_id":  {w.clientID},
+		"resource":   r.Audience, // unlike audience, it may repeat
 	}
 	if r.Scope != "" {
 		form.Set("scope", r.Scope)
+	}
+
+	if w.secret != "" {
+		form.Set("client_secret", w.secret)
+	} else {
+		assertion, err := readTokenFile(w.path)
+		if err != nil {
+			return out, err
+		}
+		form.Set("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer")
+		form.Set("client_assertion", assertion)
 	}
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.endpoint, strings.NewReader(form.Encode()))

@@ -90,7 +90,8 @@ func expressions(t *testing.T, file string) string {
 
 // TestSettings: each variable that is set here is one that the program takes.
 func TestSettings(t *testing.T) {
-	const ofCommands = "`KEYSTONE_BACKUP_PASSPHRASE`, `KEYSTONE_TOKEN`" // for the service "cli"; the page has only those of nodes
+	// These are for the service "cli". The page has only the variables of nodes.
+	const ofCommands = "`KEYSTONE_BACKUP_PASSPHRASE`, `KEYSTONE_TOKEN`, `KEYSTONE_TOKEN_CLIENT`, `KEYSTONE_TOKEN_SECRET_FILE`"
 	page := read(t, "../docs/configuration.md") + ofCommands
 	variable := regexp.MustCompile(`\bKEYSTONE_[A-Z_]+`)
 	if err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {

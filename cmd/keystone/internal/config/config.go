@@ -388,5 +388,6 @@ func suggestion(name string) string {
 }
 
 func known(env string) bool {
-	return env == cli.TokenVariable || env == cli.CAVariable || env == cli.PassphraseVariable || isSetting(env)
+	isForCommands := slices.Contains(cli.TokenVariables, env) || env == cli.CAVariable || env == cli.PassphraseVariable
+	return isForCommands || isSetting(env)
 }

@@ -147,7 +147,8 @@ func LocalURL(port int) string { return "http://localhost:" + strconv.Itoa(port)
 // addresses.
 func nodeEnvironment(environ []string) []string {
 	own := []string{"HOST", "PORT", "KEYSTONE_ACME_DOMAINS", "KEYSTONE_SECRET", "KEYSTONE_SECRET_FILE", "KEYSTONE_SECRET_PREVIOUS", "KEYSTONE_SECRET_PREVIOUS_FILE"}
-	own = append(own, cli.TokenVariable, "DATABASE_URL", "DATABASE_URL_FILE", "REDIS_URL") // secrets that no node needs
+	own = append(own, "DATABASE_URL", "DATABASE_URL_FILE", "REDIS_URL") // secrets that no node needs
+	own = append(own, cli.TokenVariables...)
 	own = append(own, "KEYSTONE_LDAP", "KEYSTONE_LDAPS", "KEYSTONE_RADIUS", "KEYSTONE_RADSEC")
 	logFormat, mail, outbound := false, false, false
 	var out []string

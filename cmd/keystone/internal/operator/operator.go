@@ -143,7 +143,7 @@ func withToken(cmd *cobra.Command, url string, use func(ctx context.Context, c *
 		return fmt.Errorf("%w\nGive the cluster's certificate authority with --ca or %s", err, cli.CAVariable)
 	}
 
-	usedSavedLogin := file == "" && typed.Line(os.Getenv(cli.TokenVariable)) == ""
+	usedSavedLogin := file == "" && typed.Line(os.Getenv(cli.TokenVariable)) == "" && !namesTokenClient()
 	if usedSavedLogin && client.CodeOf(err) == "invalid_token" {
 		return fmt.Errorf("%w\nYour saved login no longer works: run \"keystone login --url %s\"", err, url)
 	}
@@ -175,6 +175,14 @@ func clientAndToken(cmd *cobra.Command, url, file string) (*client.Client, strin
 	c, err := NodeElsewhere(cmd, url)
 	if err != nil {
 		return nil, "", err
+	}
+
+	if file == "" && namesTokenClient() {
+		if token != "" {
+			return nil, "", fmt.Errorf("%s can't be combined with %s and %s: unset the token or the client",
+				cli.TokenVariable, cli.TokenClientVariable, cli.TokenSecretFileVariable)
+		}
+		return signInAsClient(cmd, c)
 	}
 
 	if token == "" {

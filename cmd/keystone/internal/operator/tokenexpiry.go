@@ -11,9 +11,13 @@ import (
 	"github.com/keystone-auth/keystone/client"
 )
 
-// ClientWithExpiry is ClientWithToken for long work. It also returns when the token expires, or zero if the token does not say.
+// ClientWithExpiry is ClientWithToken for long work. It also returns when the token expires, or zero if the token
+// does not say or is renewed.
 func ClientWithExpiry(cmd *cobra.Command, url, file string) (*client.Client, time.Time, error) {
 	c, token, err := clientAndToken(cmd, url, file)
+	if file == "" && namesTokenClient() {
+		return c, time.Time{}, err
+	}
 	return c, claimedExpiry(token), err
 }
 
