@@ -66,7 +66,7 @@ func bottleneckOf(s Step, sharesMachine bool) (_ Bottleneck, advice string) {
 		return Undetermined, "The nodes' metrics could not be read. If they need a token, set KEYSTONE_METRICS_TOKEN. In --url, list the nodes and not a proxy."
 	}
 
-	onlyWrites := !s.missed(opIntrospect, opServiceToken, opLDAPBind)
+	onlyWrites := !s.missed(opIntrospect, opGateway, opServiceToken, opLDAPBind)
 	slowWrites := onlyWrites && math.Abs(u.Disk-u.Network) > slowWrite
 
 	// A node and a load generator that wait for each other don't quite fill their machine.

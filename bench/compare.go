@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,9 @@ const (
 	// NotMeasured means that one of the reports lacks the figure, for example because no request was answered.
 	NotMeasured = "not measured"
 )
+
+// leastDifference is the share below which two figures count as equal, even if their rounds don't overlap.
+const leastDifference = 0.01
 
 // manyErrors is the error rate above which a comparison is unfair, because a server can return errors quickly.
 const manyErrors = 0.01
@@ -32,6 +36,10 @@ type Compared struct {
 	PerSecond Figure `json:"per_second"`
 	P50       Figure `json:"p50"` // microseconds
 	P99       Figure `json:"p99"` // microseconds
+
+	// These are not judged. Each has the values of both reports, over all rounds.
+	Errors [2]uint64  `json:"errors"`
+	Gap    [2]float64 `json:"longest_gap"` // microseconds
 }
 
 // Figure is one quantity in both reports, each over its rounds.
@@ -45,6 +53,7 @@ type Figure struct {
 // Compare compares report b with the baseline a.
 func Compare(a, b *Report) Comparison {
 	c := Comparison{Warnings: append(differences(a, b), troubles(a, b)...)}
+	totalsA, totalsB := Round{Operations: a.Totals()}, Round{Operations: b.Totals()}
 	inB := b.Names()
 	var only [2][]string
 	for _, name := range a.Names() {
@@ -56,7 +65,10 @@ func Compare(a, b *Report) Comparison {
 		throughput := func(o Operation) float64 { return o.PerSecond }
 		p50 := func(l Latency) int64 { return l.P50 }
 		p99 := func(l Latency) int64 { return l.P99 }
+		sumA, sumB := totalsA.operation(name), totalsB.operation(name)
 		c.Rows = append(c.Rows, Compared{
+			Errors:    [2]uint64{sumA.lost(), sumB.lost()},
+			Gap:       [2]float64{float64(sumA.Gap), float64(sumB.Gap)},
 			Operation: name,
 			PerSecond: compareFigures(a.Over(name, throughput), b.Over(name, throughput), true),
 			P50:       compareFigures(a.LatencyOver(name, p50), b.LatencyOver(name, p50), false),
@@ -89,7 +101,7 @@ func compareFigures(a, b Spread, moreIsFaster bool) Figure {
 	switch {
 	case !moreIsFaster && (a.Most == 0 || b.Most == 0):
 		f.Verdict = NotMeasured // a latency of zero means that there is no data
-	case a.Least <= b.Most && b.Least <= a.Most:
+	case a.Least <= b.Most && b.Least <= a.Most, math.Abs(f.Ratio-1) < leastDifference:
 	case (b.Least > a.Most) == moreIsFaster:
 		f.Verdict = Faster
 	default:
@@ -160,10 +172,8 @@ func differences(a, b *Report) (warnings []string) {
 func troubles(a, b *Report) (warnings []string) {
 	for i, r := range []*Report{a, b} {
 		var good, bad uint64
-		for _, round := range r.Rounds {
-			for _, o := range round.Operations {
-				good, bad = good+o.Requests, bad+o.Errors+o.Unsent
-			}
+		for _, o := range r.Totals() {
+			good, bad = good+o.Requests, bad+o.lost()
 		}
 
 		if len(r.Rounds) < 2 {

@@ -33,6 +33,7 @@ func TestVerdicts(t *testing.T) {
 		{[]float64{100, 110, 120}, []float64{120, 220, 130}, bench.Same, 130.0 / 110}, // they touch
 		{[]float64{100, 300}, []float64{150, 160}, bench.Same, 155.0 / 200},           // one within the other
 		{[]float64{100, 100}, []float64{100, 100}, bench.Same, 1},
+		{[]float64{128, 128}, []float64{127.5, 127.5}, bench.Same, 127.5 / 128},
 	} {
 		got := bench.Compare(measured(c.a...), measured(c.b...))
 		if len(got.Rows) != 1 || len(got.Warnings) > 0 {
@@ -107,5 +108,17 @@ func TestOperationsOfOneReportHaveNoRow(t *testing.T) {
 	}
 	if got := bench.Compare(&bench.Report{}, &bench.Report{}); len(got.Rows) > 0 {
 		t.Errorf("two empty reports have rows: %+v", got)
+	}
+}
+
+func TestComparisonShowsErrorsAndGaps(t *testing.T) {
+	b := measured(100, 110)
+	for i := range b.Rounds {
+		b.Rounds[i].Operations[0].Errors = 2
+		b.Rounds[i].Operations[0].Gap = int64(7 - i)
+	}
+
+	if row := bench.Compare(measured(100, 110), b).Rows[0]; row.Errors != [2]uint64{0, 4} || row.Gap != [2]float64{0, 7} {
+		t.Errorf("it is %+v", row)
 	}
 }

@@ -27,6 +27,7 @@ const longestIdle = time.Minute
 type request struct {
 	method, path  string
 	authorization string // the header's value; none if empty
+	headers       string // further ones, each preceded by CRLF
 	body          string // a form, or JSON if it begins with a brace; none if empty
 	token         string // follows the body, or the authorization if there is no body
 }
@@ -36,6 +37,7 @@ type request struct {
 func (r *request) appendTo(b []byte, to *node) []byte {
 	b = append(append(append(b, r.method...), ' '), r.path...)
 	b = append(append(append(b, " HTTP/1.1\r\nHost: "...), to.host...), to.headers...)
+	b = append(b, r.headers...)
 	if r.authorization != "" {
 		b = append(append(b, "\r\nAuthorization: "...), r.authorization...)
 	}
@@ -92,6 +94,7 @@ type conn struct {
 	write    []byte
 	response fasthttp.Response
 	used     time.Time
+	timeout  time.Duration // zero: answerTimeout
 }
 
 func newConn(nodes []node, at int) *conn {
@@ -114,7 +117,7 @@ func (c *conn) do(ctx context.Context, r *request) (status int, body []byte, err
 	}
 
 	c.write = r.appendTo(c.write[:0], &c.nodes[c.at])
-	if err = c.net.SetDeadline(now.Add(answerTimeout)); err == nil {
+	if err = c.net.SetDeadline(now.Add(cmp.Or(c.timeout, answerTimeout))); err == nil {
 		_, err = c.net.Write(c.write)
 	}
 	if err == nil {
@@ -211,7 +214,7 @@ func readHead(head []byte) (status, length int, plain bool) {
 func (c *conn) dial(ctx context.Context) (err error) {
 	n := &c.nodes[c.at]
 	address := cmp.Or(n.inside, n.address)
-	d := net.Dialer{Timeout: answerTimeout}
+	d := net.Dialer{Timeout: cmp.Or(c.timeout, answerTimeout)}
 	if n.secure != nil {
 		c.net, err = (&tls.Dialer{NetDialer: &d, Config: n.secure}).DialContext(ctx, "tcp", address)
 	} else {

@@ -37,9 +37,11 @@ type fixtures struct {
 	prefix  string // of the names; "": bench
 	made    []func(ctx context.Context) error
 
-	cluster     api.Cluster // zero if it is not known
-	population  *population // nil unless the plan has people
-	inAnalytics atomic.Bool // some users could not be marked as those of a load test
+	cluster     api.Cluster      // zero if it is not known
+	population  *population      // nil unless the plan has people
+	gateway     *gateway         // nil unless the load has its checks
+	admins      []*client.Client // one for each node, if a node may be stopped
+	inAnalytics atomic.Bool      // some users could not be marked as those of a load test
 }
 
 // removeAll removes the test data in the reverse order of its creation. It continues even if ctx ends.
@@ -50,6 +52,12 @@ func (s *fixtures) removeAll(ctx context.Context) error {
 
 	var errs []error
 	ctx = context.WithoutCancel(ctx)
+	prefix := cmp.Or(s.prefix, "bench-")
+	if s.admins != nil && !hasMajority(s.awaitStatus(ctx, hasMajority)) {
+		return fmt.Errorf("can't remove the benchmark's test data, because no node with a majority answers. "+
+			"Start the nodes again, and delete the users and clients whose names begin with %q", prefix)
+	}
+
 	if s.population != nil {
 		if err := s.deletePeople(ctx); err != nil {
 			errs = append(errs, err)
@@ -67,7 +75,7 @@ func (s *fixtures) removeAll(ctx context.Context) error {
 
 	if len(errs) > 0 { // there may be a thousand, mostly with one cause
 		return fmt.Errorf("can't remove all of the benchmark's test data, so delete the users and clients whose names begin with %q (failed deletions: %d): %w",
-			cmp.Or(s.prefix, "bench-"), len(errs), errs[0])
+			prefix, len(errs), errs[0])
 	}
 	return nil
 }
@@ -112,12 +120,17 @@ func (s *fixtures) program(ctx context.Context, seconds int64) (program, error) 
 		return program{s.site.ClientID, s.site.ClientSecret}, nil
 	}
 
-	p, err := s.createClient(ctx, api.CreateClientRequest{
+	r := api.CreateClientRequest{
 		ClientID:            s.name("client"),
 		Name:                "Load test",
 		Description:         "made by keystone bench, which removes it at its end",
 		AccessTokenLifetime: seconds,
-	})
+	}
+	if s.gateway != nil {
+		r.Audiences = []string{s.gateway.audience}
+	}
+
+	p, err := s.createClient(ctx, r)
 	if err != nil {
 		return program{}, fmt.Errorf("can't create a test client: %w", err)
 	}
@@ -371,14 +384,15 @@ func (s *fixtures) sessions(ctx context.Context, people []person, count int) ([]
 	return made, nil
 }
 
+func (s *fixtures) revocation(p program, token string) *request {
+	r := s.about(p.basic(), token)
+	r.path = s.paths.revoke
+	return &r
+}
+
 // revoke revokes a token. Once it succeeds, no node may report the token as active.
 func (s *fixtures) revoke(ctx context.Context, c *conn, p program, token string) error {
-	status, body, err := c.do(ctx, &request{
-		method:        "POST",
-		path:          s.paths.revoke,
-		authorization: p.basic(),
-		body:          "token=" + url.QueryEscape(token),
-	})
+	status, body, err := c.do(ctx, s.revocation(p, token))
 	if err != nil {
 		return err
 	}

@@ -192,17 +192,11 @@ func (s *fixtures) issueAndRevoke(w *worker, p program, issue, revoke, ask int) 
 		return
 	}
 
-	r := request{
-		method:        "POST",
-		path:          s.paths.revoke,
-		authorization: p.basic(),
-		body:          "token=" + url.QueryEscape(a.AccessToken),
-	}
-	if _, good := w.call(revoke, &r, ok); !good {
+	if _, good := w.call(revoke, s.revocation(p, a.AccessToken), ok); !good {
 		return
 	}
 
-	r = s.about(p.basic(), a.AccessToken)
+	r := s.about(p.basic(), a.AccessToken)
 	w.callBy(w.other, ask, &r, saysInactive)
 }
 

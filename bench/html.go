@@ -65,8 +65,8 @@ func (r *Report) HTML() ([]byte, error) {
 		p.Warning = number(float64(n))
 	}
 
-	for _, name := range r.Names() {
-		p.Operations = append(p.Operations, r.row(name))
+	for _, sum := range r.Totals() {
+		p.Operations = append(p.Operations, r.row(sum))
 	}
 
 	for _, c := range r.Charts() {
@@ -129,9 +129,10 @@ func (r *Report) facts() (facts []fact) {
 }
 
 // row is one operation in the table.
-func (r *Report) row(name string) operationRow {
+func (r *Report) row(sum Operation) operationRow {
+	name := sum.Name
 	throughput := r.Over(name, func(o Operation) float64 { return o.PerSecond })
-	row := operationRow{Name: name, Figures: []cell{cellOf(throughput, perSecond)}}
+	row := operationRow{Name: name, Figures: []cell{cellOf(throughput, FormatRate)}}
 	for _, figure := range []func(Latency) int64{
 		func(l Latency) int64 { return l.P50 }, func(l Latency) int64 { return l.P90 }, func(l Latency) int64 { return l.P99 },
 		func(l Latency) int64 { return l.P999 }, func(l Latency) int64 { return l.Max },
@@ -139,35 +140,16 @@ func (r *Report) row(name string) operationRow {
 		row.Figures = append(row.Figures, cellOf(r.LatencyOver(name, figure), FormatLatency))
 	}
 
-	var errors, unsent, wrong uint64
-	for _, round := range r.Rounds {
-		for _, o := range round.Operations {
-			if o.Name == name {
-				errors, unsent, wrong = errors+o.Errors, unsent+o.Unsent, wrong+o.Wrong
-			}
-		}
-	}
-
-	row.Errors, row.Unsent, row.Wrong = number(float64(errors)), number(float64(unsent)), number(float64(wrong))
-	row.Bad, row.Never = errors+unsent > 0, wrong > 0
+	row.Errors, row.Unsent = number(float64(sum.Errors)), number(float64(sum.Unsent))
+	row.Wrong = number(float64(sum.Wrong))
+	row.Bad, row.Never = sum.lost() > 0, sum.Wrong > 0
 	return row
 }
 
 // kinds are the kinds of errors over all rounds, the most frequent first.
 func (r *Report) kinds() (rows []kindRow) {
-	for _, name := range r.Names() {
-		sums := map[string]uint64{}
-		for _, round := range r.Rounds {
-			for _, o := range round.Operations {
-				if o.Name != name {
-					continue
-				}
-				for kind, n := range o.Kinds {
-					sums[kind] += n
-				}
-			}
-		}
-
+	for _, total := range r.Totals() {
+		name, sums := total.Name, total.Kinds
 		kinds := slices.Sorted(maps.Keys(sums))
 		slices.SortStableFunc(kinds, func(a, b string) int { return cmp.Compare(sums[b], sums[a]) })
 
@@ -344,8 +326,8 @@ func FormatLatency(us float64) string {
 	return Microseconds(us)
 }
 
-// perSecond formats a rate, without decimals from 100 up.
-func perSecond(v float64) string {
+// FormatRate formats a rate, without decimals from 100 up.
+func FormatRate(v float64) string {
 	if v >= 100 {
 		return number(math.Round(v))
 	}

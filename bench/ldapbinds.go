@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
@@ -143,9 +144,19 @@ func prepareLDAPBinds(ctx context.Context, s *fixtures) (*load, error) {
 		return nil
 	})
 
+	// Each connection has a spare node. Those of one node are spread evenly over the others.
+	choices := make([][2]directory, len(open))
+	for i := range choices {
+		n := len(directories)
+		choices[i] = [2]directory{directories[i%n], directories[(i+1+i/n%max(1, n-1))%n]}
+	}
+
 	bind := func(i int, p person) (err error) {
 		if open[i] == nil || open[i].IsClosing() {
-			if open[i], err = directories[i%len(directories)].dial(); err != nil {
+			if open[i], err = choices[i][0].dial(); err != nil {
+				open[i], err = choices[i][1].dial()
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -160,7 +171,11 @@ func prepareLDAPBinds(ctx context.Context, s *fixtures) (*load, error) {
 	return &load{operations: []string{opLDAPBind}, step: func(w *worker) {
 		start := w.begin()
 		result, kind := outcomeOfBind(bind(w.number, accounts[w.random.IntN(len(accounts))]))
-		w.recorder.add(w.number, 0, result, time.Since(start), kind)
+		w.record(0, result, time.Since(start), kind)
+		if w.failed && open[w.number] != nil {
+			_ = open[w.number].Close() // it may be broken already
+			slices.Reverse(choices[w.number][:])
+		}
 	}}, nil
 }
 

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 )
@@ -102,6 +103,10 @@ func prepareFailover(ctx context.Context, s *fixtures) (*load, error) {
 		return nil, err
 	}
 
+	if err := s.prepareAdmins(ctx); err != nil {
+		return nil, err
+	}
+
 	sum := s.plan.Mix.sum()
 	return &load{
 		operations: []string{"introspect", "refresh"},
@@ -115,25 +120,28 @@ func prepareFailover(ctx context.Context, s *fixtures) (*load, error) {
 		beside: func(ctx context.Context) {
 			var killing sync.WaitGroup
 			defer killing.Wait()
-			killing.Go(func() { s.killOnce(ctx) })
+			killing.Go(func() {
+				if s.options.StopNode == nil || !sleepUntil(ctx, time.Now().Add(s.plan.Warmup+s.plan.Duration/3)) {
+					return
+				}
+				if problem := s.stopNode(ctx); problem != "" {
+					s.options.Say(problem)
+				}
+			})
 			s.revokeSlowly(ctx, a)
 		},
 	}, nil
 }
 
-// killOnce calls Options.Kill a third of the way through the first round.
-func (s *fixtures) killOnce(ctx context.Context) {
-	if s.options.Kill == nil {
-		return
+// reportStopped names the nodes that went away during the failover scenario.
+func (s *fixtures) reportStopped(ctx context.Context, r *Report) {
+	if after := s.awaitStatus(ctx, hasMajority); len(after.Nodes) > 0 {
+		r.Stopped = findStopped(s.cluster, after)
 	}
 
-	select {
-	case <-time.After(s.plan.Warmup + s.plan.Duration/3):
-	case <-ctx.Done():
+	if len(r.Stopped) == 0 {
+		r.Unusable = "no node was seen to fail during the test."
 		return
 	}
-
-	if err := s.options.Kill(); err != nil {
-		s.options.Say(err.Error())
-	}
+	r.Notes = append(r.Notes, fmt.Sprintf(noteStopped, describeStopped(r.Stopped)))
 }

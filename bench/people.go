@@ -96,7 +96,8 @@ func (s *fixtures) checkAdminLasts(needed time.Duration) error {
 		return nil
 	}
 	return fmt.Errorf("the test may need %s, but your token expires in %s, and could then not delete the test's users. "+
-		"Use a token that lasts longer, or run the test on a node", roughTime(needed.Seconds()), roughTime(time.Until(s.site.AdminUntil).Seconds()))
+		"Sign in with KEYSTONE_TOKEN_CLIENT and KEYSTONE_TOKEN_SECRET_FILE, or run the test on a node",
+		roughTime(needed.Seconds()), roughTime(time.Until(s.site.AdminUntil).Seconds()))
 }
 
 // addPeople adds people until there are total of them, or the time is up.

@@ -22,17 +22,6 @@ func (s *fixtures) aboutPerson(authorization string, p *activePerson) request {
 	}
 }
 
-// checksOfPeople picks a person at random for each check, because people don't take turns. A fixed order would make a cache that is
-// slightly too small miss every time.
-func (s *fixtures) checksOfPeople() *load {
-	people := s.population.signedIn
-	authorization := s.population.service.basic()
-	return &load{operations: []string{opIntrospect}, step: func(w *worker) {
-		r := s.aboutPerson(authorization, people[w.random.IntN(len(people))])
-		w.call(0, &r, saysActive)
-	}}
-}
-
 // refreshesOfPeople always refreshes the oldest token. Later checks use the new one.
 func (s *fixtures) refreshesOfPeople() *load {
 	queue := make(chan *activePerson, len(s.population.signedIn))
@@ -41,8 +30,13 @@ func (s *fixtures) refreshesOfPeople() *load {
 	}
 
 	authorization := s.population.application.basic()
+	unanswered := make([]*activePerson, s.plan.Connections) // by worker; a late retry would end the session
 	return &load{operations: []string{opRefresh}, step: func(w *worker) {
-		p := <-queue
+		p := unanswered[w.number]
+		if p == nil {
+			p = <-queue
+		}
+
 		r := request{
 			method:        "POST",
 			path:          s.paths.refresh,
@@ -56,6 +50,12 @@ func (s *fixtures) refreshesOfPeople() *load {
 			p.access.Store(&tokens.AccessToken)
 		}
 
+		if w.failed {
+			unanswered[w.number] = p
+			return
+		}
+
+		unanswered[w.number] = nil
 		queue <- p
 	}}
 }
@@ -90,8 +90,8 @@ func (s *fixtures) joinPeople(ctx context.Context, r *Report, d *Demand) error {
 	}
 
 	d.Refreshes += refreshes
-	r.Notes = append(r.Notes, fmt.Sprintf(noteRefreshes, perSecond(refreshes)))
-	if d.Checks > 0 {
+	r.Notes = append(r.Notes, fmt.Sprintf(noteRefreshes, FormatRate(refreshes)))
+	if d.hasChecks() {
 		r.People, err = s.preparePeopleForChecks(ctx)
 	} else {
 		r.People, err = s.preparePeople(ctx)

@@ -28,9 +28,10 @@ type Report struct {
 	Trials   []Trial   `json:"trials,omitempty"` // of the search for a rate
 	Notes    []string  `json:"notes,omitempty"`  // what a reader must know to judge the figures
 	// Unusable says why the figures don't show the server's speed. It is empty if they do.
-	Unusable string  `json:"unusable,omitempty"`
-	Sizing   *Sizing `json:"sizing,omitempty"` // only from Size
-	People   *People `json:"people,omitempty"` // only if the plan has people
+	Unusable string        `json:"unusable,omitempty"`
+	Sizing   *Sizing       `json:"sizing,omitempty"`  // only from Size
+	People   *People       `json:"people,omitempty"`  // only if the plan has people
+	Stopped  []StoppedNode `json:"stopped,omitempty"` // only from the scenario failover
 }
 
 // Plan is how a scenario is run.

@@ -37,6 +37,7 @@ type worker struct {
 	recorder *recorder
 	random   *rand.Rand
 	due      time.Time // when the next request should have been sent; zero: now
+	failed   bool      // the last request found no node that could answer it
 }
 
 // check judges an answer. A kind that is not empty says what is wrong with it.
@@ -63,7 +64,7 @@ func (w *worker) callBy(c *conn, operation int, r *request, judge check) (body [
 	took := time.Since(start)
 	if err != nil {
 		if w.ctx.Err() == nil { // otherwise the run was canceled
-			w.recorder.add(w.number, operation, failed, took, kindOf(err))
+			w.record(operation, failed, took, kindOf(err))
 			w.pause()
 		}
 		return nil, false
@@ -74,7 +75,7 @@ func (w *worker) callBy(c *conn, operation int, r *request, judge check) (body [
 		o = refused
 	}
 
-	w.recorder.add(w.number, operation, o, took, kind)
+	w.record(operation, o, took, kind)
 	if o != answered {
 		if status == 503 {
 			c.leave()
@@ -82,6 +83,11 @@ func (w *worker) callBy(c *conn, operation int, r *request, judge check) (body [
 		w.pause()
 	}
 	return body, o == answered
+}
+
+func (w *worker) record(operation int, o outcome, took time.Duration, kind string) {
+	w.failed = o == failed
+	w.recorder.add(w.number, operation, o, took, kind)
 }
 
 // pause backs off briefly, as a real client would, so that a loop of errors does not saturate the machine.
@@ -138,6 +144,19 @@ type phase struct {
 	load     *load
 	workers  []*worker
 	recorder *recorder
+	retries  bool // see expectFailure
+}
+
+// retryPause is the time before a failed request is repeated.
+const retryPause = 100 * time.Millisecond
+
+// expectFailure makes the workers repeat a failed request on the next node, as proxies and SDKs do, and wait no longer
+// than the timeout for an answer. One broken connection would otherwise be a long gap in a low rate. Zero undoes this.
+func (p *phase) expectFailure(timeout time.Duration) {
+	p.retries = timeout > 0
+	for _, w := range p.workers {
+		w.conn.timeout = timeout
+	}
 }
 
 func newPhase(ctx context.Context, nodes []node, plan Plan, l *load) *phase {
@@ -166,7 +185,8 @@ func (p *phase) keepWorkers(n int) {
 	p.workers = p.workers[:n]
 }
 
-// run measures for the duration. It then waits for the last answers, which count for latency and errors, but not for the rate.
+// run measures for the duration, or until ctx ends. It then waits for the last answers, which count for
+// latency and errors, but not for the rate.
 func (p *phase) run(ctx context.Context, duration time.Duration, progress func(Second)) (r Round) {
 	usage := startUsage()
 	start := time.Now()
@@ -198,6 +218,7 @@ func (p *phase) run(ctx context.Context, duration time.Duration, progress func(S
 		progress(s)
 	}
 
+	duration = min(duration, time.Since(start))
 	r.OwnCPU, r.AllCPU = usage.shares()
 	all.Wait()
 	p.recorder.second(0) // the last answers must not show up in the next round
@@ -241,7 +262,10 @@ func (p *phase) open(ctx context.Context, w *worker, arrivals *atomic.Int64, sta
 			continue
 		}
 
-		w.due = due
-		p.load.step(w)
+		for again := true; again; {
+			w.due = due
+			p.load.step(w)
+			again = p.retries && w.failed && sleepUntil(ctx, time.Now().Add(retryPause))
+		}
 	}
 }

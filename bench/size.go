@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -14,6 +13,7 @@ import (
 type Demand struct {
 	Logins        float64 `json:"logins"`
 	Checks        float64 `json:"checks"`
+	GatewayChecks float64 `json:"gateway_checks,omitempty"`
 	Refreshes     float64 `json:"refreshes"`
 	ServiceTokens float64 `json:"service_tokens"`
 	LDAPBinds     float64 `json:"ldap_binds"`
@@ -115,11 +115,13 @@ func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Re
 		if len(s.cluster.Nodes) == 0 {
 			return errors.New("can't read the cluster's status, which needs administrator access")
 		}
-		var streams []stream
-		err := s.joinPeople(ctx, r, &d)
-		if err == nil {
-			streams, err = s.streams(ctx, d)
+		if o.StopNode != nil {
+			if err := s.checkFailover(r); err != nil {
+				return err
+			}
 		}
+
+		streams, err := s.prepareDemand(ctx, r, &d)
 		if errors.Is(err, errHashingTooSlow) {
 			r.concludeWithoutSteps(d, s.cluster)
 			return nil
@@ -142,14 +144,32 @@ func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Re
 			}
 			return step
 		})
-		crowd := s.measureCrowd(ctx)
-		if ctx.Err() != nil {
-			return errInterrupted
-		}
+
 		r.conclude(d, steps, s.cluster)
-		r.Sizing.Crowd = crowd
-		return nil
+		if plan.Duration < shortestStep {
+			r.Notes = append(r.Notes, noteShortSteps)
+		}
+		if d.Logins > 0 {
+			r.Sizing.Crowd = s.measureCrowd(ctx)
+		}
+		if o.StopNode != nil && ctx.Err() == nil {
+			r.concludeFailover(s.measureFailover(ctx, streams, d))
+		}
+		return ctx.Err()
 	})
+}
+
+// prepareDemand creates the test data, and adds the refreshes of the plan's people to the demand.
+func (s *fixtures) prepareDemand(ctx context.Context, r *Report, d *Demand) ([]stream, error) {
+	if d.GatewayChecks > 0 {
+		if err := s.createGateway(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.joinPeople(ctx, r, d); err != nil {
+		return nil, err
+	}
+	return s.streams(ctx, *d)
 }
 
 // climb doubles the load until the cluster misses the Demand, and then narrows the limit down. A short stall can fail any step. So the
@@ -218,27 +238,22 @@ func narrow(good float64, limit *Step, downTo, upTo float64) (factor float64, se
 
 // measureStep runs all streams at once, at a multiple of their rates.
 func (s *fixtures) measureStep(ctx context.Context, streams []stream, d Demand, factor float64, duration time.Duration) Step {
-	step, rounds := Step{Factor: factor}, make([]Round, len(streams))
+	step := Step{Factor: factor}
 	if duration == 0 {
 		return step
 	}
 
 	for _, st := range streams {
-		st.connect(ctx)
+		st.connect(ctx, s.nodes)
 	}
 
 	before := s.scrapeNodes(ctx)
-	var all sync.WaitGroup
-	for i, st := range streams {
-		st.phase.plan.Rate = factor * st.rate
-		all.Go(func() { rounds[i] = st.phase.run(ctx, duration, func(Second) {}) })
-	}
-
+	wait := startStreams(ctx, streams, factor, duration)
 	if sleepUntil(ctx, time.Now().Add(duration*9/10)) { // while the queues are still full
 		step.Nodes = usageBetween(before, s.scrapeNodes(ctx))
 	}
 
-	all.Wait()
+	rounds := wait()
 	step.Seconds, step.OwnCPU, step.AllCPU = duration.Seconds(), rounds[0].OwnCPU, rounds[0].AllCPU
 	for i, st := range streams {
 		o := rounds[i].operation(st.operation)
@@ -271,7 +286,7 @@ func (d Demand) whyMissed(o Operation, rate float64) string {
 	case o.Latency.P99 > limit.Microseconds():
 		return describeSlowness(o, limit)
 	case float64(o.Late) > max(underWay, (1-keepingUp)*float64(o.due())):
-		return fmt.Sprintf("%s reached only %s of %s per second", o.Name, perSecond(o.PerSecond), perSecond(rate))
+		return fmt.Sprintf("%s reached only %s of %s per second", o.Name, FormatRate(o.PerSecond), FormatRate(rate))
 	}
 	return ""
 }

@@ -9,10 +9,14 @@ func (z *Sizing) Table() (header []string, rows [][]string) {
 		header = append(header, k.noun+"/s", "p99")
 	}
 
-	for _, s := range z.ByLoad() {
+	for i, s := range z.tableSteps() {
 		row, lost, result := []string{percent(s.Factor)}, uint64(0), "ok"
+		if i == len(z.ByLoad()) {
+			row[0] += ", one node down"
+		}
+
 		for _, o := range s.Operations {
-			row = append(row, perSecond(o.PerSecond), FormatLatency(float64(o.Latency.P99)))
+			row = append(row, FormatRate(o.PerSecond), FormatLatency(float64(o.Latency.P99)))
 			lost += o.lost()
 		}
 
@@ -23,6 +27,13 @@ func (z *Sizing) Table() (header []string, rows [][]string) {
 		rows = append(rows, append(row, number(float64(lost)), result))
 	}
 	return append(header, "errors", "result"), rows
+}
+
+func (z *Sizing) tableSteps() []Step {
+	if z.Failover != nil && z.Failover.After != nil {
+		return append(z.ByLoad(), *z.Failover.After)
+	}
+	return z.ByLoad()
 }
 
 // explainTable says why the table of steps can differ from the verdict, and from the list of errors.
@@ -93,6 +104,10 @@ func (z *Sizing) write(m *markup) {
 	}
 
 	m.WriteString("<figure>" + z.chart().SVG() + "</figure>\n")
+	if z.Failover != nil && len(z.Failover.Series) > 0 {
+		m.WriteString("<figure>" + z.Failover.chart().SVG() + "</figure>\n")
+	}
+
 	m.put(`<h2>Steps</h2><div class="scroll" role="region" aria-label="Steps" tabindex="0"><table><thead><tr>`)
 	header, rows := z.Table()
 	for _, name := range header {
@@ -100,7 +115,7 @@ func (z *Sizing) write(m *markup) {
 	}
 
 	m.put("</tr></thead>\n<tbody>\n")
-	for i, s := range z.ByLoad() {
+	for i, s := range z.tableSteps() {
 		m.put("<tr"+bad(!s.held())+` title="%s"><th scope="row">%s</th>`, s.Result(), rows[i][0])
 		for _, text := range rows[i][1:] {
 			m.put("<td>%s</td>", text)

@@ -13,6 +13,7 @@ import (
 const (
 	opLogin        = "login"
 	opIntrospect   = "introspect"
+	opGateway      = "gateway-check"
 	opRefresh      = "refresh"
 	opServiceToken = "service-token"
 	opLDAPBind     = "ldap-bind"
@@ -33,16 +34,19 @@ func (d Demand) kinds() []requestKind {
 		{opLDAPBind, "ldap-binds", "LDAP bind", "LDAP binds", d.LDAPBinds, d.MaxP99, prepareLDAPBinds},
 		{opLogin, "logins", "sign-in", "sign-ins", d.Logins, d.MaxLoginP99, prepareLogin},
 		{opIntrospect, "checks", "token check", "token checks", d.Checks, d.MaxP99, prepareChecks},
+		{opGateway, "gateway-checks", "gateway check", "gateway checks", d.GatewayChecks, d.MaxP99, prepareGatewayChecks},
 		{opRefresh, "refreshes", "refresh", "refreshes", d.Refreshes, d.MaxP99, prepareRefresh},
 		{opServiceToken, "service-tokens", "service token", "service tokens", d.ServiceTokens, d.MaxP99, prepareServiceToken},
 	}, func(k requestKind) bool { return k.rate == 0 })
 }
 
+func (d Demand) hasChecks() bool { return d.Checks+d.GatewayChecks > 0 }
+
 // describe writes a multiple of the load, such as "20 sign-ins and 5,000 token checks per second".
 func (d Demand) describe(factor float64) string {
 	var parts []string
 	for _, k := range d.kinds() {
-		rate, noun := perSecond(factor*k.rate), k.noun
+		rate, noun := FormatRate(factor*k.rate), k.noun
 		if rate == "1" {
 			noun = k.singular
 		}
@@ -65,7 +69,12 @@ func (s *fixtures) streams(ctx context.Context, d Demand) (all []stream, _ error
 	mostPerNode := s.plan.Connections
 	for _, k := range d.kinds() {
 		needed := math.Ceil(d.UpTo * k.rate * k.maxP99.Seconds() / float64(len(s.nodes))) // for all requests that may be under way
-		s.plan.Connections = len(s.nodes) * int(min(needed, float64(mostPerNode)))
+		perNode := int(min(needed, float64(mostPerNode)))
+		if left := len(s.nodes) - 1; s.options.StopNode != nil { // so that the nodes that are left get equal shares too
+			perNode = max(left, perNode-perNode%left)
+		}
+
+		s.plan.Connections = len(s.nodes) * perNode
 		l, err := k.prepare(ctx, s)
 		if err != nil {
 			return nil, err
@@ -79,7 +88,7 @@ func (s *fixtures) streams(ctx context.Context, d Demand) (all []stream, _ error
 }
 
 // connect opens the connections before a step, so that their handshakes are not measured.
-func (st stream) connect(ctx context.Context) {
+func (st stream) connect(ctx context.Context, nodes []node) {
 	if st.operation == opLDAPBind { // which has opened its own
 		return
 	}
@@ -87,10 +96,11 @@ func (st stream) connect(ctx context.Context) {
 	var all sync.WaitGroup
 	for _, w := range st.phase.workers {
 		c := w.conn
-		if home := w.number % len(c.nodes); c.at != home { // it switched away from an overloaded node
+		home := w.number % len(nodes)
+		if c.nodes[c.at].url != nodes[home].url { // it switched away from an overloaded node, or a node was stopped
 			c.close()
-			c.at = home
 		}
+		c.nodes, c.at = nodes, home
 
 		// A node soon closes a connection that has never sent a request. After an error, the step tries again and counts it.
 		all.Go(func() { _, _, _ = c.do(ctx, &request{method: "GET", path: "/health/live"}) })
@@ -99,25 +109,45 @@ func (st stream) connect(ctx context.Context) {
 	all.Wait()
 }
 
+// startStreams runs all streams at once, at a multiple of their rates. wait returns a round for each.
+func startStreams(ctx context.Context, streams []stream, factor float64, duration time.Duration) (wait func() []Round) {
+	rounds := make([]Round, len(streams))
+	var all sync.WaitGroup
+	for i, st := range streams {
+		st.phase.plan.Rate = factor * st.rate
+		all.Go(func() { rounds[i] = st.phase.run(ctx, duration, func(Second) {}) })
+	}
+
+	return func() []Round {
+		all.Wait()
+		return rounds
+	}
+}
+
 // prepareChecks introspects valid tokens. Unlike prepareIntrospect it revokes none, because the Demand has no such writes.
 func prepareChecks(ctx context.Context, s *fixtures) (*load, error) {
+	by, pick, err := s.tokensToCheck(ctx)
+	question := s.about(by.basic(), "")
+	return &load{operations: []string{opIntrospect}, step: func(w *worker) {
+		r := question
+		r.token = pick(w)
+		w.call(0, &r, saysActive)
+	}}, err
+}
+
+// tokensToCheck returns a client that may introspect the tokens of the people, or else of a service. pick chooses
+// at random, because people don't take turns. In a fixed order, a cache that is slightly too small would always miss.
+func (s *fixtures) tokensToCheck(ctx context.Context) (by program, pick func(*worker) string, err error) {
 	if s.population != nil {
-		return s.checksOfPeople(), nil
+		people := s.population.signedIn
+		pick = func(w *worker) string { return *people[w.random.IntN(len(people))].access.Load() }
+		return s.population.service, pick, nil
 	}
 
-	p, err := s.program(ctx, tokenSeconds)
-	if err != nil {
-		return nil, err
+	if by, err = s.program(ctx, tokenSeconds); err != nil {
+		return by, nil, err
 	}
 
-	tokens, err := s.tokens(ctx, p, max(1, s.plan.Tokens))
-	if err != nil {
-		return nil, err
-	}
-
-	requests := s.aboutAll(p.basic(), tokens)
-	return &load{
-		operations: []string{opIntrospect},
-		step:       func(w *worker) { w.call(0, &requests[w.random.IntN(len(requests))], saysActive) },
-	}, nil
+	tokens, err := s.tokens(ctx, by, max(1, s.plan.Tokens))
+	return by, s.nextToken(tokens), err
 }

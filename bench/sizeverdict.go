@@ -27,7 +27,13 @@ type Sizing struct {
 	CapacityNodeDown float64 `json:"capacity_node_down"` // an estimate
 	Steps            []Step  `json:"steps"`              // in the order in which they ran
 
-	Crowd *Crowd `json:"crowd,omitempty"` // nil if no step could run
+	Crowd *Crowd `json:"crowd,omitempty"` // nil without sign-ins, or if no step could run
+
+	// These are set only if a node was to be stopped.
+	Failover        *Failover `json:"failover,omitempty"`
+	VerdictNodeDown string    `json:"verdict_node_down,omitempty"` // of the step after the failover, if it ran
+	Cause           string    `json:"cause,omitempty"`             // which of the two has spoiled a Verdict of Enough
+
 	// People is the same as in the report.
 	People *People `json:"people,omitempty"`
 }
@@ -68,19 +74,23 @@ func (r *Report) conclude(d Demand, steps []Step, cluster api.Cluster) {
 		r.Rounds = append(r.Rounds, s.Round)
 	}
 
-	if targets := len(slices.Compact(slices.Sorted(slices.Values(r.Targets)))); targets < alive {
+	if targets := r.distinctTargets(); targets < alive {
 		r.Notes = append(r.Notes, fmt.Sprintf(noteFewTargets, alive, targets))
 	}
 	if alive < len(cluster.Nodes) {
 		r.Notes = append(r.Notes, fmt.Sprintf(noteNodesDown, alive, len(cluster.Nodes)))
 	}
-	if d.Checks > 0 && r.Plan.People == 0 {
+	if d.hasChecks() && r.Plan.People == 0 {
 		r.Notes = append(r.Notes, noteServiceChecks)
 	}
 	if r.Machine.Local {
 		r.Notes = append(r.Notes, fmt.Sprintf(noteSizedOnNode, wholePercent(ownCPU)))
 	}
 	r.Notes = append(r.Notes, z.noteDisturbances()...)
+}
+
+func (r *Report) distinctTargets() int {
+	return len(slices.Compact(slices.Sorted(slices.Values(r.Targets))))
 }
 
 // noteDisturbances explains the steps that show something other than the test's own load.
@@ -109,7 +119,7 @@ func (z *Sizing) judgeMemory(limit *Step) {
 
 	cache := z.People.Cache
 	brokeOff := z.Limit == NodeFailure || z.Limit == Refusals
-	slowChecks := limit != nil && limit.missed(opIntrospect) && !brokeOff
+	slowChecks := limit != nil && limit.missed(opIntrospect, opGateway) && !brokeOff
 	tooSmall := cache.Verdict == NotEnough && (z.Verdict == Enough || slowChecks)
 	unproven := cache.Verdict == Unknown && z.People.isSample() && z.Verdict == Enough
 	if tooSmall || unproven {
@@ -158,7 +168,7 @@ func (z *Sizing) Headline() string {
 	if z.Limit == Memory && z.Verdict == NotEnough && z.People != nil && z.People.Cache.Calculated {
 		return "not enough: memory (calculated)"
 	}
-	return z.Verdict + ": " + string(z.Limit)
+	return z.Verdict + ": " + cmp.Or(z.Cause, string(z.Limit))
 }
 
 // Findings explain the verdict. Each is a label and a text.
@@ -168,9 +178,12 @@ func (z *Sizing) Findings() [][2]string {
 		limit = "not reached. To go further, raise --up-to."
 	}
 
-	findings := [][2]string{
-		{"Your load", z.Demand.describe(1)}, {"Room left", z.describeRoom()}, {"Limit", limit}, {"One node down", z.describeNodeDown()},
+	findings := [][2]string{{"Your load", z.Demand.describe(1)}, {"Room left", z.describeRoom()}, {"Limit", limit}}
+	if z.Failover != nil {
+		findings = append(findings, [2]string{"Failover", z.Failover.describe()})
 	}
+
+	findings = append(findings, [2]string{"One node down", z.describeNodeDown()})
 	if z.People != nil {
 		findings = append(findings, [2]string{"People", z.People.describe()})
 	}
@@ -221,6 +234,17 @@ func (z *Sizing) describeNodeDown() string {
 	}
 	if z.Limit == Memory {
 		return z.Verdict + "."
+	}
+
+	switch {
+	case z.VerdictNodeDown == Enough:
+		return "enough (measured). The other nodes handled your load."
+	case z.VerdictNodeDown == NotEnough:
+		return "not enough (measured). On the other nodes, " + z.Failover.After.Result() + "."
+	case z.VerdictNodeDown == Unknown:
+		return "unknown. The load generator could not keep up."
+	case z.Failover != nil && z.Failover.Verdict != Enough:
+		return "not measured, because the failover did not pass."
 	}
 
 	// Losing a node costs processors, but does not slow writes. If writes were the limit, the spare processor capacity is unknown.

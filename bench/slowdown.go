@@ -6,6 +6,8 @@ import (
 	"slices"
 )
 
+var errWrongInSecond = errors.New("the server gave wrong answers in the second report")
+
 // CheckSlowdown returns an error if a rate or a latency of report b is worse than in report a by more than the share, such as 0.1.
 // A difference within the noise passes: see Same. Reports whose figures prove nothing also fail.
 func CheckSlowdown(a, b *Report, share float64) error {
@@ -30,7 +32,7 @@ func CheckSlowdown(a, b *Report, share float64) error {
 
 func checkComparable(a, b *Report) error {
 	if b.Wrong() > 0 {
-		return errors.New("the server gave wrong answers in the second report")
+		return errWrongInSecond
 	}
 
 	for i, r := range []*Report{a, b} {

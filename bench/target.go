@@ -43,6 +43,8 @@ type Target struct {
 	MetricsToken string
 	// AdminUntil is when the token of Admin expires, if that is known.
 	AdminUntil time.Time
+	// AdminIsSocket says that Admin has no credentials that another node would accept.
+	AdminIsSocket bool
 }
 
 // InsideAddresses are a node's listeners in a network of containers, as host:port.
@@ -166,9 +168,9 @@ type Options struct {
 	Version  string       // of the program, for the report
 	Say      func(string) // receives messages about the work before and after the load
 	Progress func(Moment) // receives a progress update once per second
-	// Kill kills a node. The failover scenario calls it once, a third of the way through the first round. If nil, the node must be killed
-	// externally.
-	Kill func() error
+	// StopNode stops a node. Size calls it in a last step. The failover scenario calls it a third of the way through
+	// the first round, and without it expects that somebody else stops a node.
+	StopNode func(context.Context) error
 	// Working receives the progress of preparing or removing the plan's people.
 	Working func(Work)
 }
@@ -203,6 +205,10 @@ func Run(ctx context.Context, site Target, scenario string, plan Plan, o Options
 
 		s.awaitAbandoned(ctx, r.Rounds[len(r.Rounds)-1])
 		r.Notes = append(r.Notes, r.judge()...)
+		if sc.Name == "failover" {
+			s.reportStopped(ctx, r)
+		}
+
 		r.Unusable = r.whyUnusable()
 		return nil
 	})

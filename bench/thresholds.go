@@ -31,6 +31,14 @@ func ParseErrorLimit(text string) (l ErrorLimit, err error) {
 	return l, nil
 }
 
+// String writes the limit as ParseErrorLimit reads it.
+func (l ErrorLimit) String() string {
+	if l.Percent > 0 {
+		return fmt.Sprint(l.Percent, "%")
+	}
+	return fmt.Sprint(l.Count)
+}
+
 func (l ErrorLimit) allows(o Operation) bool {
 	return o.lost() <= l.Count || 100*float64(o.lost()) <= l.Percent*float64(o.due())
 }
@@ -48,10 +56,10 @@ func (o Operation) describeLoss() string {
 	return fmt.Sprintf("%s of %s %s requests failed or could not be sent", number(float64(o.lost())), number(float64(o.due())), o.Name)
 }
 
-// totals adds up the counts of each operation over the rounds.
-func (r *Report) totals() (all []Operation) {
+// Totals adds up the counts of each operation over the rounds, and keeps its longest gap.
+func (r *Report) Totals() (all []Operation) {
 	for _, name := range r.Names() {
-		sum := Operation{Name: name}
+		sum := Operation{Name: name, Kinds: map[string]uint64{}}
 		for _, round := range r.Rounds {
 			o := round.operation(name)
 			sum.Requests += o.Requests
@@ -59,6 +67,10 @@ func (r *Report) totals() (all []Operation) {
 			sum.Errors += o.Errors
 			sum.Unsent += o.Unsent
 			sum.Wrong += o.Wrong
+			sum.Gap = max(sum.Gap, o.Gap)
+			for kind, n := range o.Kinds {
+				sum.Kinds[kind] += n
+			}
 		}
 
 		all = append(all, sum)
@@ -78,13 +90,17 @@ func (r Round) operation(name string) Operation {
 
 // whyUnusable explains why the figures say nothing about the server's speed, or returns "".
 func (r *Report) whyUnusable() string {
+	if r.Unusable != "" {
+		return r.Unusable
+	}
+
 	limit := ErrorLimit{Percent: 100 * unusableShare}
 	if r.Scenario == "failover" { // which is there to count errors
 		limit.Percent = 90
 	}
 
 	inTime := uint64(0)
-	for _, o := range r.totals() {
+	for _, o := range r.Totals() {
 		inTime += o.Requests - o.Late + o.Wrong
 		if !limit.allows(o) {
 			return o.describeLoss() + ". Fix the cause of the errors, or lower --connections or --rate."
@@ -99,7 +115,7 @@ func (r *Report) whyUnusable() string {
 
 // CheckErrors returns an error if more requests of an operation failed than the limit allows.
 func (r *Report) CheckErrors(limit ErrorLimit) error {
-	for _, o := range r.totals() {
+	for _, o := range r.Totals() {
 		if !limit.allows(o) {
 			return errors.New(o.describeLoss() + ", which is more than --max-errors allows")
 		}

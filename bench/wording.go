@@ -51,6 +51,8 @@ const (
 	noteRefreshes        = "Your load includes %s refreshes per second for the active people: one each per lifetime of an access token."
 	noteOtherPrograms    = "Other programs kept this machine's processors busy, so the limit may be too low. Stop them, and run the test again."
 	noteStall            = "The failure at %s of your load does not count, because a higher load passed. A short stall can fail any step."
+	noteShortSteps       = "Steps of under two seconds are too short to show a cluster's capacity, so keystone bench compare refuses this report."
+	noteStopped          = "%s went away during the test."
 	noteSizedOnNode      = "The load generator shared a machine with a node, and used up to %s of its processors."
 )
 
@@ -70,6 +72,10 @@ const (
 	warningWrong    = "In the %s report, the server gave wrong answers (%s in total). This is a bug in the server."
 	warningErrors   = "In the %s report, %s of the requests failed or could not be sent."
 	warningDiffers  = "The %s differs: %s in the first report, %s in the second."
+
+	noteLatencies   = "The latencies are those at 100 % of your load. They are not judged."
+	noteLowerBound  = "In the %s report, the capacity is only a lower bound, because the test ended before the cluster reached its limit."
+	noteOneFailover = "Only one of the tests had --stop-node, so its verdict is the stricter one."
 
 	placeShared = "shared with a node"
 	placeOwn    = "not shared"

@@ -7,7 +7,9 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -31,7 +33,7 @@ type benchOptions struct {
 	site bench.Target
 
 	connections, rounds, tokens, users, rate, mix, auth, kill string
-	secretFile, report, people                                string
+	secretFile, report, people, stopNode                      string
 	json                                                      bool
 
 	maxErrors  string
@@ -41,40 +43,83 @@ type benchOptions struct {
 
 // Command is keystone bench.
 func Command() *cobra.Command {
-	commands := []*cobra.Command{benchSizeCommand(), benchCompareCommand(), benchLimitsCommand(), benchGrowthCommand(), benchBareCommand(), benchFillCommand()}
+	cmd := cli.Group("bench", "Run a load test against a cluster", benchSizeCommand(), benchCompareCommand(),
+		benchLimitsCommand(), benchGrowthCommand(), benchBareCommand(), benchFillCommand())
 	for _, s := range bench.Scenarios() {
-		commands = append(commands, scenarioCommand(s))
+		cmd.AddCommand(scenarioCommand(s))
 	}
-	cmd := cli.Group("bench", "Run a load test against a cluster", commands...)
-	cmd.Long = `To find out whether a cluster can handle your load, use keystone bench size.
+	for _, sub := range cmd.Commands() {
+		sub.Hidden = sub.Hidden || slices.Contains(rareCommands, sub.Name())
+	}
 
-The scenarios measure a cluster over HTTP. Each scenario creates the users, clients and tokens that it needs, and removes them
-afterwards. This requires administrator access. Either give the data folder of a node on this machine (--data), or give
---url and a token (KEYSTONE_TOKEN or --token-file).
+	cmd.Long = `To find out whether a cluster can handle your load, also while a node fails, use keystone bench size.
 
-Rate limits would distort the results. --exempt turns them off for the accounts of this run only. To use --exempt, you
+` + accessHelp
+
+	usual := cmd.UsageFunc()
+	cmd.SetUsageFunc(func(asked *cobra.Command) error {
+		if asked != cmd {
+			return usual(asked)
+		}
+		printCommands(cmd)
+		return nil
+	})
+	return cmd
+}
+
+// rareCommands are listed only by keystone help --all bench.
+var rareCommands = []string{"failover", "growth", "limits", "mixed"}
+
+func printCommands(cmd *cobra.Command) {
+	all := cli.WantsAllHelp(cmd)
+	described := []string{"size", "compare"}
+	if all {
+		described = append(described, rareCommands...)
+	}
+
+	var scenarios []string
+	for _, s := range bench.Scenarios() {
+		if !slices.Contains(rareCommands, s.Name) {
+			scenarios = append(scenarios, s.Name)
+		}
+	}
+	if all {
+		described = append(described, scenarios...)
+	}
+
+	out := cmd.OutOrStderr()
+	fmt.Fprint(out, "Usage:\n  keystone bench [command]\n\nAvailable Commands:\n")
+	for _, name := range described {
+		sub, _, _ := cmd.Find([]string{name})
+		fmt.Fprintf(out, "  %-16s %s\n", name, sub.Short)
+	}
+
+	if !all {
+		fmt.Fprintf(out, "\nScenarios for one kind of request:\n  %s\n", strings.Join(scenarios, " "))
+	}
+	fmt.Fprint(out, "\nkeystone bench COMMAND --help   explains a command\n")
+}
+
+const accessHelp = `A test creates the users, clients and tokens that it needs, and removes them afterward. This requires administrator
+access. Either give the data folder of a node on this machine (--data), or give --url and sign in: a pipeline with
+KEYSTONE_TOKEN_CLIENT and KEYSTONE_TOKEN_SECRET_FILE, a person with keystone login, KEYSTONE_TOKEN or --token-file.`
+
+const scenarioHelp = `Rate limits would distort the results. --exempt turns them off for the accounts of this run only. To use --exempt, you
 need the scope admin:cluster. The audit log records its use.
 
 Without --rate, each connection sends its next request as soon as it has an answer (closed loop). This finds the highest
-throughput.
+throughput. With --rate, requests are scheduled at fixed times (open loop), because real callers don't wait for each
+other. If a request is sent late, the delay counts as part of its latency.
 
-With --rate, requests are scheduled at fixed times (open loop), because real callers don't wait for each other. If a
-request is sent late, the delay counts as part of its latency.
-
-With --p99, the command searches for the highest rate at which 99% of requests finish within the given time. The search
-needs up to 15 extra measurements.
-
-Each scenario ramps its load up, and warns if too many requests failed for the figures to be useful. To get the exit
-code 1 for a bad result, use --max-errors or --max-p99.`
-	return cmd
-}
+The test ramps its load up, and warns if too many requests failed for the figures to be useful. To get the exit code 1
+for a bad result, use --max-errors or --max-p99.`
 
 func scenarioCommand(s bench.Scenario) *cobra.Command {
 	o := &benchOptions{}
 	cmd := &cobra.Command{
 		Use:   s.Name,
 		Short: "Load test: " + s.Summary,
-		Long:  "Runs the following load test against a cluster: " + s.Summary + ".",
+		Long:  "Runs the following load test against a cluster: " + s.Summary + ".\n\n" + scenarioHelp,
 		Example: fmt.Sprintf(`  keystone bench %[1]s --data ./my-cluster
   keystone bench %[1]s --data ./my-cluster/node-1 --url http://127.0.0.1:8001 --rate 500 --report ./report`, s.Name),
 		Args: cobra.NoArgs,
@@ -238,6 +283,10 @@ func runBench(cmd *cobra.Command, s bench.Scenario, o *benchOptions) error {
 	report, err := o.measure(cmd, func(ctx context.Context, options bench.Options) (*bench.Report, error) {
 		return bench.Run(ctx, o.site, s.Name, o.plan, options)
 	})
+	if err == nil && s.Name == "failover" && len(report.Stopped) == 0 {
+		err = errors.New("no node failed during the test: " +
+			"give its process ID in --kill, or use keystone bench size --stop-node")
+	}
 	if err == nil && o.maxErrors != "" {
 		err = report.CheckErrors(o.errorLimit)
 	}
@@ -273,7 +322,14 @@ func (o *benchOptions) measure(cmd *cobra.Command, run func(context.Context, ben
 		if err != nil {
 			return nil, err
 		}
-		options.Kill = kill
+		options.StopNode = kill
+	}
+	if o.stopNode != "" {
+		options.StopNode = func(ctx context.Context) error {
+			shell := shellCommand(ctx, o.stopNode)
+			shell.Stdout, shell.Stderr = os.Stderr, os.Stderr // a pipe would wait for what the command leaves running
+			return shell.Run()
+		}
 	}
 
 	report, err := run(ctx, options)
@@ -296,7 +352,7 @@ func (o *benchOptions) measure(cmd *cobra.Command, run func(context.Context, ben
 }
 
 // killFunc returns a function that kills the process of --kill without warning, as a power failure would.
-func killFunc(text string, live *cli.LiveLine) (func() error, error) {
+func killFunc(text string, live *cli.LiveLine) (func(context.Context) error, error) {
 	pid, err := strconv.Atoi(text)
 	if err != nil || pid < 2 {
 		return nil, cli.BadValue("kill", "must be the process ID of a node")
@@ -307,7 +363,7 @@ func killFunc(text string, live *cli.LiveLine) (func() error, error) {
 		return nil, fmt.Errorf("--kill: process %d does not exist, or you are not allowed to end it", pid)
 	}
 
-	return func() error {
+	return func(context.Context) error {
 		live.Say(fmt.Sprintf("killing process %d", pid))
 		return process.Kill()
 	}, nil
@@ -361,6 +417,8 @@ func (o *benchOptions) admin(cmd *cobra.Command) (*client.Client, error) {
 	if _, err := os.Stat(node.Socket(folder)); err != nil {
 		return nil, operator.ErrNoNode(folder)
 	}
+
+	o.site.AdminIsSocket = true
 	return client.New("unix:" + node.Socket(folder))
 }
 

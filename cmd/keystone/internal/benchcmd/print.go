@@ -19,7 +19,7 @@ import (
 )
 
 // errWrongAnswers makes a load test exit with an error, so that scripts notice wrong answers.
-var errWrongAnswers = errors.New("the server gave wrong answers, which is a bug in the server: see the column WRONG in the table")
+var errWrongAnswers = errors.New("the server gave wrong answers, which is a bug in the server")
 
 // printReport prints what was measured.
 func printReport(out io.Writer, r *bench.Report, asJSON bool) error {
@@ -46,15 +46,13 @@ func printOperations(out io.Writer, r *bench.Report) {
 	fmt.Fprintf(out, "%s, %d processors, %s, %.1f GiB. The benchmark itself used %s of the processor time.\n",
 		m.System, m.Processors, m.Processor, float64(m.Memory)/(1<<30), share(ownCPU(r)))
 
-	t := table.NewWriter()
-	t.SetStyle(table.StyleLight)
-	t.SetOutputMirror(out)
-	t.AppendHeader(table.Row{
+	t := newTable(out, table.Row{
 		"operation", "per second", "range",
 		"p50", "p90", "p99", "p99.9", "max", "errors", "unsent", "wrong", "gap",
 	})
 
-	for _, name := range r.Names() {
+	for _, sum := range r.Totals() {
+		name := sum.Name
 		rate := r.Over(name, func(o bench.Operation) float64 { return o.PerSecond })
 		us := func(figure func(bench.Latency) int64) string {
 			return bench.FormatLatency(r.LatencyOver(name, figure).Median)
@@ -65,9 +63,7 @@ func printOperations(out io.Writer, r *bench.Report) {
 			us(func(l bench.Latency) int64 { return l.P50 }), us(func(l bench.Latency) int64 { return l.P90 }),
 			us(func(l bench.Latency) int64 { return l.P99 }), us(func(l bench.Latency) int64 { return l.P999 }),
 			us(func(l bench.Latency) int64 { return l.Max }),
-			total(r, name, func(o bench.Operation) uint64 { return o.Errors }),
-			total(r, name, func(o bench.Operation) uint64 { return o.Unsent }),
-			total(r, name, func(o bench.Operation) uint64 { return o.Wrong }),
+			sum.Errors, sum.Unsent, sum.Wrong,
 			bench.Microseconds(r.Over(name, func(o bench.Operation) float64 { return float64(o.Gap) }).Median),
 		})
 	}
@@ -77,14 +73,11 @@ func printOperations(out io.Writer, r *bench.Report) {
 }
 
 func printRemarks(out io.Writer, r *bench.Report) {
-	for _, kind := range errorKinds(out, r) {
+	for _, kind := range errorKinds(r) {
 		fmt.Fprintln(out, kind)
 	}
 
-	for _, note := range r.Notes {
-		fmt.Fprintln(out, "note: "+note)
-	}
-
+	printNotes(out, r.Notes)
 	if r.Unusable != "" {
 		fmt.Fprintln(out, "Don't use these figures: "+r.Unusable)
 	}
@@ -108,31 +101,10 @@ func ownCPU(r *bench.Report) float64 {
 	return bench.SpreadOf(all).Median
 }
 
-func total(r *bench.Report, name string, figure func(bench.Operation) uint64) (n uint64) {
-	for _, round := range r.Rounds {
-		for _, o := range round.Operations {
-			if o.Name == name {
-				n += figure(o)
-			}
-		}
-	}
-	return n
-}
-
 // errorKinds returns lines such as "refresh: 12 × 429 rate_limit_exceeded", with advice if a remedy is known.
-func errorKinds(out io.Writer, r *bench.Report) (lines []string) {
-	for _, name := range r.Names() {
-		kinds := map[string]uint64{}
-		for _, round := range r.Rounds {
-			for _, o := range round.Operations {
-				if o.Name == name {
-					for kind, n := range o.Kinds {
-						kinds[kind] += n
-					}
-				}
-			}
-		}
-
+func errorKinds(r *bench.Report) (lines []string) {
+	for _, sum := range r.Totals() {
+		name, kinds := sum.Name, sum.Kinds
 		for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 			often := "once"
 			if kinds[kind] != 1 {
@@ -153,8 +125,12 @@ func errorKinds(out io.Writer, r *bench.Report) (lines []string) {
 func benchCompareCommand() *cobra.Command {
 	var maxSlowdown string
 	cmd := &cobra.Command{
-		Use:     "compare A B",
-		Short:   "Compare two reports",
+		Use:   "compare A B",
+		Short: "Compare two reports",
+		Long: `Compares report B with the earlier report A.
+
+Reports of keystone bench size must have the same load. The exit code is 1 if the verdict has worsened, or if the
+capacity has fallen by more than 30 %. Reports of a scenario fail only with --max-slowdown.`,
 		Example: "  keystone bench compare ./before ./after/report.json\n  keystone bench compare ./before ./after --max-slowdown 10%",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
@@ -179,7 +155,10 @@ func benchCompareCommand() *cobra.Command {
 				return err
 			}
 			if a.Sizing != nil || b.Sizing != nil {
-				return errors.New("can't compare reports of keystone bench size, because their steps have different loads. Compare their verdicts instead")
+				if !hasLimit {
+					limit = bench.DefaultCapacityDrop
+				}
+				return compareSizes(cmd.OutOrStdout(), a, b, limit)
 			}
 
 			printComparison(cmd.OutOrStdout(), bench.Compare(a, b))
@@ -191,7 +170,8 @@ func benchCompareCommand() *cobra.Command {
 	}
 
 	cmd.Flags().StringVar(&maxSlowdown, "max-slowdown", "",
-		"exit with code 1 if B is slower than A by more than this percentage, such as 10%. A figure whose ranges overlap passes")
+		"exit with code 1 if B is slower than A by more than this percentage, such as 10%. A figure whose ranges overlap passes. "+
+			"For keystone bench size, it limits the fall in capacity instead of the usual 30%")
 	return cmd
 }
 
@@ -205,27 +185,55 @@ func parseSlowdown(limit string) (share float64, err error) {
 }
 
 func printComparison(out io.Writer, c bench.Comparison) {
-	t := table.NewWriter()
-	t.SetStyle(table.StyleLight)
-	t.SetOutputMirror(out)
-	t.AppendHeader(table.Row{"operation", "figure", "A", "B", "ratio B/A", ""})
+	t := newTable(out, table.Row{"operation", "figure", "A", "B", "ratio B/A", ""})
 
 	for _, r := range c.Rows {
-		rate := func(v float64) string { return fmt.Sprintf("%.0f", v) }
 		for _, f := range []struct {
 			name  string
 			of    bench.Figure
 			write func(float64) string
-		}{{"per second", r.PerSecond, rate}, {"p50", r.P50, bench.FormatLatency}, {"p99", r.P99, bench.FormatLatency}} {
+		}{{"per second", r.PerSecond, bench.FormatRate}, {"p50", r.P50, bench.FormatLatency}, {"p99", r.P99, bench.FormatLatency}} {
 			t.AppendRow(table.Row{
 				r.Operation, f.name, formatSpread(f.of.A, f.write), formatSpread(f.of.B, f.write), fmt.Sprintf("%.2f", f.of.Ratio), bench.Describe(f.of.Verdict),
 			})
 		}
+
+		t.AppendRow(table.Row{r.Operation, "errors", r.Errors[0], r.Errors[1], "", ""})
+		gapA, gapB := bench.FormatLatency(r.Gap[0]), bench.FormatLatency(r.Gap[1])
+		t.AppendRow(table.Row{r.Operation, "longest gap", gapA, gapB, "", ""})
 	}
 
 	t.Render()
-	for _, warning := range c.Warnings {
-		fmt.Fprintln(out, "note: "+warning)
+	printNotes(out, c.Warnings)
+}
+
+func compareSizes(out io.Writer, a, b *bench.Report, maxDrop float64) error {
+	c, err := bench.CompareSizes(a, b, maxDrop)
+	if err != nil {
+		return err
+	}
+
+	t := newTable(out, table.Row{"", "A", "B"})
+	for _, row := range c.Rows {
+		t.AppendRow(table.Row{row[0], row[1], row[2]})
+	}
+
+	t.Render()
+	printNotes(out, c.Notes)
+	return c.Worse
+}
+
+func newTable(out io.Writer, header table.Row) table.Writer {
+	t := table.NewWriter()
+	t.SetStyle(table.StyleLight)
+	t.SetOutputMirror(out)
+	t.AppendHeader(header)
+	return t
+}
+
+func printNotes(out io.Writer, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintln(out, "note: "+note)
 	}
 }
 

@@ -3,7 +3,6 @@ package benchcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -26,9 +25,16 @@ It then says whether the cluster is enough, how much room is left, what limits i
 With --people, the test checks people's tokens, adds their refreshes, and says whether the nodes have enough memory for them.
 Signing them in takes up to five more minutes.
 
+With --stop-node, a last step runs your command at 100 % of your load, and revokes tokens meanwhile. It passes if exactly
+one node goes away, no answer is wrong, and no kind of request goes unanswered for over five seconds. The other nodes
+must then handle your load. The test needs three healthy voting nodes, and restarts nothing. Use a trial cluster.
+
 The test takes about two minutes, and slows down the requests of real users. The exit code is 0 only if the cluster is enough.
-If the nodes' metrics need a token, set KEYSTONE_METRICS_TOKEN.`,
+If the nodes' metrics need a token, set KEYSTONE_METRICS_TOKEN.
+
+` + accessHelp,
 		Example: `  keystone bench size --people 50000 --logins 20 --checks 5000
+  keystone bench size --logins 1 --gateway-checks 5000 --stop-node 'docker kill node-2'
   keystone bench size --logins 5 --refreshes 50 --service-tokens 10 --ldap-binds 200 --report ./report`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runBenchSize(cmd, o, *d) },
@@ -38,6 +44,10 @@ If the nodes' metrics need a token, set KEYSTONE_METRICS_TOKEN.`,
 	f := cmd.Flags()
 	f.Float64Var(&d.Logins, "logins", 0, "password sign-ins per second")
 	f.Float64Var(&d.Checks, "checks", 0, "token checks (introspections) per second. Without --people, the test checks a service's tokens")
+	f.Float64Var(&d.GatewayChecks, "gateway-checks", 0,
+		"token checks per second by a gateway, as with the files of keystone proxy config")
+	f.StringVar(&o.stopNode, "stop-node", "",
+		"shell command that stops one node, for a last step. It has a minute, and can't ask for a password")
 	f.Float64Var(&d.Refreshes, "refreshes", 0, "token refreshes per second, in addition to those of --people")
 	f.Float64Var(&d.ServiceTokens, "service-tokens", 0, "service tokens issued per second")
 	f.Float64Var(&d.LDAPBinds, "ldap-binds", 0, "LDAP binds with a device password per second. Count binds with an account password as --logins")
@@ -65,7 +75,7 @@ func runBenchSize(cmd *cobra.Command, o *benchOptions, d bench.Demand) error {
 		return bench.Size(ctx, o.site, d, o.plan, options)
 	})
 	if err == nil && report.Sizing.Verdict != bench.Enough {
-		return errors.New("the cluster did not pass the test at your load")
+		return fmt.Errorf("the cluster did not pass the test at your load (%s)", report.Sizing.Headline())
 	}
 	return err
 }
@@ -79,12 +89,8 @@ func printSizing(out io.Writer, r *bench.Report) {
 		return row
 	}
 
-	t := table.NewWriter()
-	t.SetStyle(table.StyleLight)
-	t.SetOutputMirror(out)
 	header, rows := r.Sizing.Table()
-	t.AppendHeader(rowOf(header))
-
+	t := newTable(out, rowOf(header))
 	for _, row := range rows {
 		t.AppendRow(rowOf(row))
 	}

@@ -3,6 +3,7 @@
 package operation_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +19,7 @@ import (
 // wrong answer, and leaves nothing behind.
 func TestBench(t *testing.T) {
 	c := testcluster.StartProvider(t)
-	site := bench.Target{Admin: c.Nodes[0].Operator()}
+	site := bench.Target{Admin: c.Nodes[0].Operator(), AdminIsSocket: true}
 	for _, n := range c.Nodes {
 		site.Nodes = append(site.Nodes, "http://"+n.Running().HTTP())
 	}
@@ -38,6 +39,9 @@ func TestBench(t *testing.T) {
 			r, err := bench.Run(t.Context(), site, s.Name, p, bench.Options{})
 			if err != nil {
 				t.Fatal(err)
+			}
+			if s.Name == "failover" && r.Unusable == "" {
+				t.Error("the report is usable, although no node failed")
 			}
 			if names := r.Names(); len(names) == 0 || names[0] == "" {
 				t.Fatalf("operations %q were measured", names)
@@ -63,6 +67,7 @@ func TestBenchSize(t *testing.T) {
 	d := bench.Demand{
 		Logins:        1,
 		Checks:        1,
+		GatewayChecks: 1,
 		Refreshes:     1,
 		ServiceTokens: 1,
 		LDAPBinds:     1,
@@ -82,7 +87,7 @@ func TestBenchSize(t *testing.T) {
 	}
 
 	first := r.Sizing.Steps[0]
-	if len(first.Operations) != 5 || first.Nodes == nil || r.Sizing.SurvivesNodeDown || r.Sizing.Crowd.SignedIn != r.Sizing.Crowd.People {
+	if len(first.Operations) != 6 || first.Nodes == nil || r.Sizing.SurvivesNodeDown || r.Sizing.Crowd.SignedIn != r.Sizing.Crowd.People {
 		t.Errorf("%+v", r.Sizing)
 	}
 
@@ -100,7 +105,7 @@ func TestBenchSize(t *testing.T) {
 func TestBenchUnderFailure(t *testing.T) {
 	c := testcluster.Start(t, 3)
 	leader := c.Leader()
-	site := bench.Target{Admin: c.Followers()[0].Operator()}
+	site := bench.Target{Admin: c.Followers()[0].Operator(), AdminIsSocket: true}
 	for _, n := range c.Nodes {
 		site.Nodes = append(site.Nodes, "http://"+n.Running().HTTP())
 	}
@@ -115,12 +120,15 @@ func TestBenchUnderFailure(t *testing.T) {
 		Mix:         bench.Mix{bench.MixValid: 8, bench.MixRevoked: 1, bench.MixGarbage: 1},
 	}
 
-	r, err := bench.Run(t.Context(), site, "failover", p, bench.Options{Kill: func() error { leader.Stop(); return nil }})
+	r, err := bench.Run(t.Context(), site, "failover", p, bench.Options{StopNode: func(context.Context) error { leader.Stop(); return nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if n := r.Wrong(); n > 0 {
 		t.Errorf("%d answers were wrong: %+v", n, r.Rounds[0].Operations)
+	}
+	if len(r.Stopped) != 1 || r.Stopped[0].Role != "leader" || r.Unusable != "" {
+		t.Errorf("stopped: %+v, unusable: %q", r.Stopped, r.Unusable)
 	}
 	if names := strings.Join(r.Names(), " "); names != "introspect refresh" {
 		t.Errorf("the operations are %s", names)
