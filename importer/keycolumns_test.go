@@ -162,6 +162,7 @@ func TestKeyThatItsSourceRefusesDoesNotWork(t *testing.T) {
 		{"Doorkeeper", "expires_in int, created_at timestamptz", "NULL, '2020-01-01'", "7200, '2020-01-01'", ""},
 		{"a name with the word token", "token_revoked bool", "false", "true", ""},
 		{"an unknown flag", "leaked bool", "false", "true", "leaked=blocked"},
+		{"a flag with the word key", "is_test_key bool", "false", "true", "is_test_key=blocked"},
 		{"a status", "key_status text", "'live'", "'rotated'", "key_status=[live]"},
 		{"Sanctum", "tokenable_id int, created_at timestamptz", "1, now()", "1, now() - interval '2 hours'", "expiration=[60]"},
 	} {

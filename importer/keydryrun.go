@@ -68,7 +68,9 @@ func (c *keyContext) addTo(r *api.ImportRequest) {
 	}
 
 	r.Scopes = c.rows.Scopes
-	r.Roles = rowsWhere(c.rows.Roles, func(role *api.ImportRole) bool { return needed[role.Name] || len(role.Scopes) > 0 })
+	r.Roles = rowsWhere(c.rows.Roles, func(role *api.ImportRole) bool {
+		return needed[role.Name] || len(role.Scopes) > 0 // it may be the default role, which no row names
+	})
 	r.Groups = rowsWhere(c.rows.Groups, func(g *api.ImportGroup) bool { return needed[g.Name] })
 	r.Clients = rowsWhere(c.rows.Clients, func(client *api.ImportClient) bool { return needed[client.ClientID] })
 }
@@ -114,7 +116,9 @@ func (s *Sender) tryKeys(ctx context.Context, keys api.ImportRequest, sum *api.I
 	sum.Unchanged += with.Unchanged - without.Unchanged
 	sum.Deleted += with.Deleted - without.Deleted
 	sum.Refused += with.Refused - without.Refused
-	sum.Notes = append(sum.Notes, rowsWhere(with.Notes, func(n *api.ImportNote) bool { return n.Kind == schema.APIKeys.Kind })...)
+
+	isAboutKey := func(n *api.ImportNote) bool { return n.Kind == schema.APIKeys.Kind }
+	sum.Notes = append(sum.Notes, rowsWhere(with.Notes, isAboutKey)...)
 	return err
 }
 

@@ -280,7 +280,10 @@ func (d *Draft) usesTable(r *related) bool {
 // decidedColumns returns the columns of a mapped table that are read because of a decision.
 func (d *Draft) decidedColumns(t *source.Table) (names []string) {
 	if origin := d.originOf(t); !d.hasGuessed() && origin != nil {
-		return slices.DeleteFunc(t.Relation.Free(nil), func(name string) bool { return slices.Contains(t.Columns, name) || !d.sqlReads(origin, name) })
+		return slices.DeleteFunc(t.Relation.Free(nil), func(name string) bool {
+			isInQueryOfKeys := t.Spec == schema.MappedAPIKeys && mentions(t.Relation, name)
+			return slices.Contains(t.Columns, name) || (!d.sqlReads(origin, name) && !isInQueryOfKeys)
+		})
 	}
 	if t.Computed["password_hash"] != "" {
 		names = append(names, strings.TrimPrefix(d.saltKey, d.titleOf(t)+"."))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -25,7 +26,8 @@ const plainKeyTable = "authtoken_token"
 // These are PostgreSQL's patterns for a column's values.
 const (
 	// anyHash is the output of a common hash function in hexadecimal or Base64, or a text that names its algorithm.
-	anyHash = `^([\\]x)?([0-9a-f]{8}){4,}$|^([\w+/-]{22}==|[\w+/-]{27}=?|[\w+/-]{43}=?|[\w+/-]{86}(==)?)$|[$]|^\W?(s?sha|md5|hmac|blake)[\w-]*[:=}]`
+	anyHash = `^([\\]x)?([0-9a-f]{8}){4,}$|^([\w+/-]{22}==|[\w+/-]{27}=?|[\w+/-]{43}=?|[\w+/-]{86}(==)?)$|` +
+		`[$]|^\W?(s?sha|md5|hmac|blake)[\w-]*[:=}]`
 	// decidedHash is what a stored decision reads as SHA-256. It is frozen, like the words in accesswords.go.
 	decidedHash = `^([\\]x)?[0-9a-f]{64}$|^[0-9a-z+/]{43}=$`
 )
@@ -54,7 +56,8 @@ func chooseKeyOrHash(ctx context.Context, conn *pgx.Conn, o *outline, columns ma
 	if isPlain && o.name != plainKeyTable {
 		isUnclear, err := mayHold(ctx, conn, o.qualified(), column, anyHash)
 		if isUnclear {
-			err = fmt.Errorf("the column %s.%s may hold hashes, which must not be imported as API keys. %s", o.name, column, answerInNewMapping)
+			err = fmt.Errorf("the column %s.%s may hold hashes, which must not be imported as API keys. %s",
+				o.name, column, answerInNewMapping)
 		}
 		if err != nil {
 			return err
@@ -70,8 +73,9 @@ func chooseKeyOrHash(ctx context.Context, conn *pgx.Conn, o *outline, columns ma
 // ErrSampleMayBeHash says that a sample key proves nothing, because it may have been copied from a column of hashes.
 var ErrSampleMayBeHash = errors.New("the sample key is stored as it is, but its column may hold hashes")
 
-var errKeysCannotMove = errors.New("no row of api_keys has the sample key or its SHA-256 hash. Check that the key works in your application. " +
-	"If it does, these keys can't move, because the application salts or encrypts them, or uses another hash function. " +
+var errKeysCannotMove = errors.New("no row of api_keys has the sample key or its SHA-256 hash. " +
+	"Check that the key works in your application. If it does, these keys can't move, " +
+	"because the application salts or encrypts them, or uses another hash function. " +
 	"Leave api_keys out of the mapping, and give their owners new keys")
 
 // WithSampleKey returns the text of an explicit mapping that reads API keys so that one working key is among them. The
@@ -82,7 +86,8 @@ func WithSampleKey(ctx context.Context, url string, m mapping.Mapping, text []by
 		return nil, err
 	}
 	if written.TableName(schema.MappedAPIKeys) == "" {
-		return nil, errors.New("the mapping has no table api_keys, so the sample key has no use. Add --answer 'TABLE=[CLIENT_ID]' for your table of keys")
+		return nil, errors.New("the mapping has no table api_keys, so the sample key has no use. " +
+			"Add --answer 'TABLE=[CLIENT_ID]' for your table of keys")
 	}
 
 	m.Tables, m.Decisions = written.Tables, nil
@@ -138,8 +143,9 @@ func (d *Draft) checkPlainKeys(ctx context.Context, conn *pgx.Conn, column strin
 	}
 
 	return fmt.Errorf("%w. If you copied it from the database, get a key from a program that uses one. "+
-		`If programs really send the values of that column, write key: %s and key_hash: "" under tables.api_keys.columns in the mapping, `+
-		"and run the command again", ErrSampleMayBeHash, mapping.YAMLText(column))
+		`If programs really send the values of that column, write key: %s and key_hash: "" `+
+		"under tables.api_keys.columns in the mapping, and run the command again",
+		ErrSampleMayBeHash, mapping.YAMLText(column))
 }
 
 // describeReading returns a text such as "key_hash from tokens.secret", so that a proof ends when its reading is edited.
@@ -152,22 +158,25 @@ func (d *Draft) describeReading() string {
 }
 
 // UnprovenKeys says what a run assumes about the mapping's API keys without evidence. It is "" if there is nothing.
-func (d *Draft) UnprovenKeys() (doubt string) {
+func (d *Draft) UnprovenKeys() string {
 	field, column := d.readingOfKeys()
 	o := d.originOfKeys()
 	isKnown := field == "key" && o != nil && o.name == plainKeyTable
-	const prove = " To prove it, run keystone import --dry-run with your --mapping, and one working key in --sample-key-file."
+	isProven := isKnown || d.Given.Tables[schema.MappedAPIKeys.Name].Proven == d.describeReading()
 
-	switch {
-	case field == "":
-		return ""
-	case o != nil && d.lacksLifetime(o, o.name):
-		return "the mapping does not say when Laravel Sanctum's tokens expire, so expired ones may work. " +
-			"Add --answer '" + o.name + "." + lifetimeSetting + "=[MINUTES]', or answer ignored if that setting is null."
-	case isKnown, d.Given.Tables[schema.MappedAPIKeys.Name].Proven == d.describeReading():
-		return ""
-	case field == "key":
-		return "it is unproven that the column " + column.Name + " holds plain keys. If it holds hashes, they open the API, and no real key does." + prove
+	var doubts []string
+	if field != "" && !isProven {
+		doubts = append(doubts, fmt.Sprintf(unprovenReadings[field], column.Name),
+			"To prove it, run keystone import with your --mapping, and one working key in --sample-key-file.")
 	}
-	return "it is unproven that the column " + column.Name + " holds unsalted SHA-256 hashes. If it does not, no key works." + prove
+	if o != nil && d.lacksLifetime(o, o.name) {
+		doubts = append(doubts, "The mapping does not say when Laravel Sanctum's tokens expire, so old ones may work.",
+			"Add --answer '"+o.name+"."+lifetimeSetting+"=[MINUTES]', or answer ignored if that setting is null.")
+	}
+	return strings.Join(doubts, " ")
+}
+
+var unprovenReadings = map[string]string{
+	"key":      "It is unproven that the column %s holds plain keys. If it holds hashes, they open the API.",
+	"key_hash": "It is unproven that the column %s holds unsalted SHA-256 hashes. If it does not, no key works.",
 }

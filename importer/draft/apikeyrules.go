@@ -22,10 +22,12 @@ import (
 // which keys differ needs a rule or an answer, unless it is known to be harmless.
 
 var (
-	harmlessKeyColumn = lazyregexp.New(`^(id|uuid|start|tag|note|metadata|description|comment)$|^(last|updated|modified|created|inserted)|` +
-		`prefix|suffix|hint|preview|ratelimit|refill|(count|key|token|secret|hash|digest)$`)
+	harmlessKeyColumn = lazyregexp.New(`^(id|uuid|start|tag|note|metadata|description|comment)$|` +
+		`^(last|updated|modified|created|inserted)|prefix|suffix|hint|preview|ratelimit|refill|` +
+		`(count|key|token|secret|hash|digest)$`)
 	// limitingKeyColumn may restrict keys even if all of them have the same value.
-	limitingKeyColumn = lazyregexp.New(`\b(ttl|lifetime|duration|age|remaining|quota|ips?|cidr|origin|referr?er)\b|expir|(allow|white)list`)
+	limitingKeyColumn = lazyregexp.New(`\b(ttl|lifetime|duration|age|remaining|quota|ips?|cidr|origin|referr?er)\b|` +
+		`expir|(allow|white)list`)
 )
 
 // lifetimeSetting stands in an answer where a column would, for a lifetime that is a setting of the application.
@@ -49,6 +51,7 @@ func (d *Draft) rulesOfKeys(ctx context.Context, conn *pgx.Conn, table string, c
 		bare.Name = strings.Join(iam.Without(wordsOf(a.Name), []string{"api", "key", "token"}), "_")
 		rule, clear := guessAccess(bare)
 		name := postgres.Quote(a.Name)
+		isFlag := a.Category == "B" && !hasWord(a.Name, "rate") // such as is_test_key
 
 		switch plain := naming.Plain(a.Name); {
 		case plain == "ttl" && isDate(a): // Kong
@@ -56,10 +59,11 @@ func (d *Draft) rulesOfKeys(ctx context.Context, conn *pgx.Conn, table string, c
 		case plain == "expiresin" && a.Category == "N" && columns["created_at"] != "": // Doorkeeper
 			d.concludeLifetime(columns["created_at"], name+" * interval '1 second'")
 		case plain == "remaining" && o.isOfBetterAuth():
-			d.conclude(schema.MappedAPIKeys, mapping.Blocked, name+" = 0 AND "+postgres.Quote(o.named("refillamount"))+" IS NULL")
+			isUsedUp := name + " = 0 AND " + postgres.Quote(o.named("refillamount")) + " IS NULL"
+			d.conclude(schema.MappedAPIKeys, mapping.Blocked, isUsedUp)
 		case clear && !slices.Contains([]string{mapping.Ignored, mapping.OneOf, mapping.Verified}, rule):
 			rules[a.Name] = mapping.Access{Rule: rule}
-		case rule != mapping.Ignored || !nameIs(harmlessKeyColumn, a.Name):
+		case rule != mapping.Ignored || isFlag || !nameIs(harmlessKeyColumn, a.Name):
 			asked, err := askAboutKeyColumn(ctx, conn, o, table, a, rule != mapping.Ignored)
 			if err != nil {
 				return nil, err
@@ -70,9 +74,12 @@ func (d *Draft) rulesOfKeys(ctx context.Context, conn *pgx.Conn, table string, c
 
 	if d.lacksLifetime(o, table) {
 		open = append(open, Question{
-			Key:     table + "." + lifetimeSetting,
-			Text:    "Laravel Sanctum refuses tokens that are older than the setting expiration in config/sanctum.php. What is its value?",
-			Choices: []Choice{{"[MINUTES]", "tokens end this many minutes after their creation"}, {mapping.Ignored, "the setting is null"}},
+			Key:  table + "." + lifetimeSetting,
+			Text: "Sanctum refuses tokens that are older than its setting expiration. What does config/sanctum.php say?",
+			Choices: []Choice{
+				{"[MINUTES]", "tokens end this many minutes after their creation"},
+				{mapping.Ignored, "the setting is null"},
+			},
 		})
 	}
 
@@ -85,8 +92,10 @@ func (d *Draft) rulesOfKeys(ctx context.Context, conn *pgx.Conn, table string, c
 // askAboutKeyColumn returns the question about a column, unless the column can't make a difference.
 func askAboutKeyColumn(ctx context.Context, conn *pgx.Conn, o *outline, table string, a postgres.Column, isStatus bool) ([]Question, error) {
 	const probe = "SELECT count(DISTINCT coalesce(%[1]s::text, '')) > 1, count(%[1]s) > 0 FROM %[2]s"
+	sql := fmt.Sprintf(probe, postgres.Quote(a.Name), o.qualified())
+
 	var differs, isSet bool
-	if err := conn.QueryRow(ctx, fmt.Sprintf(probe, postgres.Quote(a.Name), o.qualified())).Scan(&differs, &isSet); err != nil {
+	if err := conn.QueryRow(ctx, sql).Scan(&differs, &isSet); err != nil {
 		return nil, err
 	}
 
@@ -150,7 +159,7 @@ func (d *Draft) applyAnswersAboutKeys() error {
 		switch {
 		case means.Rule == mapping.Ignored, err == nil && minutes == 0: // Sanctum reads 0 as null
 		case err != nil:
-			return fmt.Errorf("the answer for %s must be a number of minutes in brackets, such as [525600], or ignored", key)
+			return fmt.Errorf("the answer for %s must be minutes in brackets, such as [525600], or ignored", key)
 		case !d.isForFile:
 			return fmt.Errorf("the answer for %s needs a mapping with a version. %s", key, answerInNewMapping)
 		case created == "":

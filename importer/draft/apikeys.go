@@ -31,8 +31,8 @@ func (o *outline) isNamedForKeys() bool {
 	return decidableKeyTable.MatchString(naming.Plain(o.name)) || otherKeyTable.MatchString(naming.Plain(o.name))
 }
 
-const answerInNewMapping = "Convert the mapping with keystone import mapping --mapping FILE, without a decision about that table. " +
-	"Then answer with --answer, and add --sample-key-file"
+const answerInNewMapping = "Convert the mapping with keystone import mapping --mapping FILE, " +
+	"without a decision about that table. Then answer with --answer, and add --sample-key-file"
 
 // keyColumns returns the columns of a table of API keys by their fields, or nil if it has no key or no owner. A column
 // that may be a key or a hash is returned as "key".
@@ -172,15 +172,17 @@ func (d *Draft) mapKeysOf(ctx context.Context, conn *pgx.Conn, key string) error
 	case !d.choosesKeys(key), isRecorded && !isNew:
 		return nil
 	case hasKeys && isNew && recorded.String() != mapping.Decision(means).String():
-		return fmt.Errorf("the mapping already has the table api_keys. Edit that table, or remove it before you answer for %s", key)
+		return fmt.Errorf("the mapping already has the table api_keys. "+
+			"Edit that table, or remove it before you answer for %s", key)
 	case hasKeys:
 		return nil
 	}
 
 	columns := d.keyColumns(o)
 	if columns == nil {
-		return fmt.Errorf("a list in brackets imports the API keys of a table, but the draft finds no readable columns for a key and its owner in %s. "+
-			"If it holds keys, write the table api_keys into the mapping yourself. To keep its users out, answer blocked", key)
+		return fmt.Errorf("a list in brackets imports the API keys of a table, "+
+			"but the draft finds no readable columns for a key and its owner in %s. "+
+			"If it holds keys, write the table api_keys into the mapping yourself", key)
 	}
 
 	hasOldOwner := columns["user_id"] == o.named("userid", "tokenableid")
@@ -224,7 +226,8 @@ func (d *Draft) setKeyTable(t mapping.Table) {
 
 // scopesOfBetterAuth turns permissions such as {"orders": ["read"]} into scopes such as orders:read.
 const scopesOfBetterAuth = `ARRAY(SELECT resource || ':' || action ` +
-	`FROM jsonb_each(nullif(nullif(%s::text, ''), 'null')::jsonb) AS permitted (resource, actions), jsonb_array_elements_text(actions) AS action)`
+	`FROM jsonb_each(nullif(nullif(%s::text, ''), 'null')::jsonb) AS permitted (resource, actions), ` +
+	`jsonb_array_elements_text(actions) AS action)`
 
 // queryOfKeys returns the query for the table api_keys, and adds the columns that it computes to columns.
 func queryOfKeys(ctx context.Context, conn *pgx.Conn, o *outline, columns map[string]string, applications []string) (string, error) {
@@ -236,7 +239,8 @@ func queryOfKeys(ctx context.Context, conn *pgx.Conn, o *outline, columns map[st
 
 	if columns["user_id"] != "" {
 		if len(applications) != 1 {
-			return "", fmt.Errorf("the answer for %s must be the client_id of one application or API, as in [shop]", o.name)
+			return "", fmt.Errorf("the answer for %s must be the client_id of one application or API, as in [shop]",
+				o.name)
 		}
 		compute("application", postgres.Literal(applications[0]))
 	}

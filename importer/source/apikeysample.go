@@ -23,12 +23,14 @@ func (s *Database) FindKey(ctx context.Context, conn *pgx.Conn, id iam.ID) (fiel
 				continue
 			}
 
-			tried := &Table{Spec: keys.Spec, Relation: keys.Relation, Columns: []string{a.Name}, At: map[string]int{field: 0}}
+			tried := &Table{Spec: keys.Spec, Relation: keys.Relation, Columns: []string{a.Name}}
+			tried.At = map[string]int{field: 0}
 			digest, _ := digestOfKey(tried, func(field string) string { return tried.Text(field) + "::text" })
 
 			const probe = "SELECT EXISTS (SELECT FROM %s WHERE substring(sha256(%s) FOR 16) = $1)"
 			var fits bool
-			if err := conn.QueryRow(ctx, fmt.Sprintf(probe, keys.SQL(), digest), id[:]).Scan(&fits); err != nil || fits {
+			err := conn.QueryRow(ctx, fmt.Sprintf(probe, keys.SQL(), digest), id[:]).Scan(&fits)
+			if err != nil || fits {
 				return field, a.Name, err
 			}
 		}
@@ -46,9 +48,11 @@ func (s *Database) CheckKey(ctx context.Context, conn *pgx.Conn, id iam.ID) erro
 	case err != nil:
 		return err
 	case gone:
-		return errors.New("by the mapping, the sample key has expired or is blocked. If it works in your application, correct the rules of api_keys")
+		return errors.New("by the mapping, the sample key has expired or is blocked. " +
+			"If it works in your application, correct the rules of api_keys")
 	case problem != "":
-		return fmt.Errorf("the row of the sample key can't be imported (%s: %s)", keyProblems[problem][0], keyProblems[problem][1])
+		return fmt.Errorf("the row of the sample key can't be imported (%s: %s)",
+			keyProblems[problem][0], keyProblems[problem][1])
 	}
 	return nil
 }
