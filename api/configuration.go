@@ -131,8 +131,12 @@ type AccessLoss struct {
 	SuspendedDevicePasswords int `json:"suspended_device_passwords,omitzero"`
 	// How many of the API keys work again if you undo the change within 30 days.
 	SuspendedAPIKeys int `json:"suspended_api_keys,omitzero"`
-	// How many personal API keys stop working.
+	// How many API keys of people, robots and services stop working, apart from those in `paused_robot_keys`.
 	APIKeys int `json:"api_keys,omitzero"`
+	// How many API keys of robots stop working only until you undo the change.
+	PausedRobotKeys int `json:"paused_robot_keys,omitzero"`
+	// How many robots lose an API, a role, a scope, a group or an API key. They don't count as `people`.
+	Robots int `json:"robots,omitzero"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`
 	// For each other type of credential, such as `password` or `passkey`, how many end. Disabled accounts count too.
@@ -147,7 +151,7 @@ type AccessLoss struct {
 	SecondFactor int `json:"second_factor,omitzero"`
 	// How many people are signed out of at least one browser or application. This alone does not count toward the total in `people`.
 	SignedOut int `json:"signed_out,omitzero"`
-	// The usernames of up to 20 affected people. Included only if the caller may read users.
+	// The usernames of up to 20 affected people and robots. Included only if the caller may read users.
 	Usernames []string `json:"usernames,omitzero"`
 	// Whether the caller is among the affected people.
 	AffectsCaller bool `json:"affects_caller,omitzero"`

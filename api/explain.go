@@ -101,6 +101,7 @@ type AccessUser struct {
 	Username string `json:"username"`
 	Email    string `json:"email"`
 	FullName string `json:"full_name"`
+	IsRobot  bool   `json:"is_robot,omitzero"` // Whether the user is a robot, which has only API keys.
 	// How many working API keys the person has for the application.
 	APIKeys int `json:"api_keys,omitzero"`
 	// Whether the person has set up a second factor.

@@ -6,6 +6,8 @@ import "time"
 const (
 	HolderUser       = "user"
 	HolderService    = "service"
+	HolderRobot      = "robot"
+	HolderRobotKey   = "robot_key"
 	HolderUserKey    = "user_key"
 	HolderServiceKey = "service_key"
 )
@@ -27,7 +29,7 @@ type Holders struct {
 
 // Holder is a person, a service or an API key that has a scope, a role or a group, and can use it.
 type Holder struct {
-	Kind string `json:"kind"` // One of "user", "service", "user_key" and "service_key".
+	Kind string `json:"kind"` // One of "user", "robot", "service", "user_key", "robot_key" and "service_key".
 	// The user's ID or the client_id, also for a key. Empty for a service if you lack the scope read:clients.
 	ID string `json:"id"`
 	// The username or the client_id, also for a key. Empty for a service if you lack the scope read:clients.

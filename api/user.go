@@ -210,6 +210,8 @@ type SessionsEnded struct {
 	// The number of browsers that were signed out, in addition to sessions_terminated. Only in the response to locking down, blocking or
 	// signing out another user.
 	BrowsersSignedOut int `json:"browsers_signed_out,omitzero"`
+	// The API keys and device passwords that have ended for good. Only in the response to signing out another user.
+	EndedKeys []Credential `json:"ended_keys,omitzero"`
 	// The application certificates that can no longer be renewed. Only in the response to a lock-down.
 	EndedRenewals *EndedRenewals `json:"ended_renewals,omitzero"`
 }

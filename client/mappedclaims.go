@@ -23,6 +23,7 @@ var standardMembers = sync.OnceValue(func() map[string]bool {
 
 	delete(names, "org_id")
 	delete(names, "org_name")
+	delete(names, "is_robot")
 	return names
 })
 
@@ -44,15 +45,17 @@ func (i *introspection) UnmarshalJSON(text []byte) error {
 		i.Claims[name] = value
 	}
 
-	// In a cluster without organizations, these two can be mapped claims of any type.
+	// In a cluster without organizations or robots, these can be mapped claims of any type.
 	answer := struct {
 		*api.Introspection
 		OrgID   any `json:"org_id"`
 		OrgName any `json:"org_name"`
+		IsRobot any `json:"is_robot"`
 	}{Introspection: (*api.Introspection)(i)}
 	err := json.Unmarshal(text, &answer)
 
 	i.OrgID, _ = answer.OrgID.(string)
 	i.OrgName, _ = answer.OrgName.(string)
+	i.IsRobot, _ = answer.IsRobot.(bool)
 	return err
 }

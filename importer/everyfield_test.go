@@ -334,6 +334,16 @@ func sampleRows(r *rand.Rand, n int) []any {
 	}
 
 	rows := []any{
+		iam.User{
+			ID:           id("robot"),
+			Username:     name("robot"),
+			PasswordHash: iam.UnusableHash,
+			Active:       true,
+			Outsider:     true,
+			Robot:        true,
+			CreatedAt:    u.CreatedAt,
+			UpdatedAt:    u.UpdatedAt,
+		},
 		iam.Group{
 			ID:          outer,
 			Name:        name("営業部 "),

@@ -15,7 +15,7 @@ func TestUnknownCommandsAndFlags(t *testing.T) {
 		"client frobnicate": "there is no command keystone client frobnicate: see keystone client --help",
 		"user list --serch": "unknown flag: --serch: did you mean --search?",
 		"user list --x9":    "unknown flag: --x9: see keystone user list --help",
-		"user create ada":   "keystone user create takes no arguments: use --username ada",
+		"admin create ada":  "keystone admin create takes no arguments: use --username ada",
 		"user list ada":     "keystone user list takes no arguments\nUsage: keystone user list [flags]",
 		"status":            "there is no command keystone status: did you mean keystone cluster status?",
 		"app list":          "there is no command keystone app: did you mean keystone client list?",

@@ -91,7 +91,9 @@ func (a *API) userSessions(ctx context.Context, x *engine.Exchange, _ engine.Not
 func (a *API) endUserSessions(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.SessionsEnded, error) {
 	user, _ := a.person(ctx, x) // EndSessions reports any error
 	var browsers int
+	var keys []api.Credential
 	if err := a.State.ReadLatest(ctx, func(r *store.Reader) error {
+		keys = describeKeysOf(access.Moment{State: r, Now: x.Now}, x.Caller.Permissions(), user.ID)
 		browsers = len(slices.DeleteFunc(r.BrowsersOf(user.ID, fsm.MaxBrowsers), func(b iam.Browser) bool { return !access.BrowserIsOpen(r, b, x.Now) }))
 		return nil
 	}); err != nil {
@@ -104,7 +106,19 @@ func (a *API) endUserSessions(ctx context.Context, x *engine.Exchange, _ engine.
 		Message:            "All sessions terminated successfully",
 		SessionsTerminated: ended,
 		BrowsersSignedOut:  browsers,
+		EndedKeys:          keys,
 	}, err
+}
+
+// describeKeysOf returns a user's API keys and device passwords, or nil if there are none.
+func describeKeysOf(m access.Moment, reader iam.Permissions, user iam.ID) []api.Credential {
+	keys := slices.DeleteFunc(access.CredentialsOf(m, user), func(c access.Credential) bool {
+		return c.Type != iam.TypeAPIKey && c.Type != iam.TypeDevicePassword
+	})
+	if len(keys) == 0 {
+		return nil
+	}
+	return describeCredentials(m.State, reader, keys)
 }
 
 func (a *API) userGrants(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Grants, error) {

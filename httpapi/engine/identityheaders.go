@@ -40,7 +40,7 @@ func isIdentityHeader(name []byte) bool {
 	letters := foldName(&room, name)
 	switch string(letters) {
 	case "xauthsubject", "xauthtype", "xauthclientid", "xauthusername", "xauthusernameencoded", "xauthscope", "xauthroles",
-		"xauthorgid", "xauthorgname":
+		"xauthorgid", "xauthorgname", "xauthrobot":
 		return true
 	}
 	return len(letters) >= len(claim) && string(letters[:len(claim)]) == claim

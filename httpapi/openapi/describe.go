@@ -164,6 +164,7 @@ var sharedHeaders = map[string]engine.Object{
 	"X-Auth-Username":         {{"description", "The person's username, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "alice"}},
 	"X-Auth-Scope":            {{"description", "The scopes of the token, separated by spaces."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "read:profile write:profile"}},
 	"X-Auth-Roles":            {{"description", "The person's roles, separated by spaces, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "user"}},
+	"X-Auth-Robot":            {{"description", "`true` for a robot's API key, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "true"}},
 	"X-Auth-Org-Id":           {{"description", "The ID of the person's organization, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
 	"X-Auth-Org-Name":         {{"description", "The name of the person's organization, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "acme"}},
 	"Retry-After":             {{"description", "Seconds to wait before trying again."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 12}},

@@ -209,7 +209,10 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"MembersRequest.only_shorten": leftOut{}, "suspended_api_keys": leftOut{},
 	"MembersRequest.keep_longer": leftOut{}, "MembersRequest.permanent": leftOut{}, "email_in_doubt": leftOut{},
 	"SitePreview.ends_client_keys": leftOut{},
-	"expire_sooner":                leftOut{}, "account_expires_at": leftOut{}, "closed_to_outsiders": leftOut{},
+
+	"is_robot": leftOut{}, "robots": leftOut{}, "paused_robot_keys": leftOut{}, "ended_keys": leftOut{},
+
+	"expire_sooner": leftOut{}, "account_expires_at": leftOut{}, "closed_to_outsiders": leftOut{},
 
 	"MembersRequest.until": leftOut{}, "UpdateUserRequest.role_ends": leftOut{}, "ImportUser.memberships": leftOut{},
 	"offboarded_at": leftOut{}, "second_factor_was_required": leftOut{}, "ClusterSetting.pending": leftOut{},

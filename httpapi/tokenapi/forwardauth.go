@@ -60,6 +60,7 @@ func (a *API) verify(_ context.Context, x *engine.Exchange, _ engine.Nothing) (a
 		Roles:    c.Roles,
 		OrgID:    c.Organization.ID,
 		OrgName:  c.Organization.Name,
+		IsRobot:  c.Robot,
 	}
 	return verified, checkBeforeAllowing(x)
 }

@@ -18,6 +18,7 @@ func verifyDoc() engine.Doc {
 			"Keystone identifies the caller in the response body and in these headers: `X-Auth-Subject`, " +
 			"`X-Auth-Type`, `X-Auth-Client-Id`, `X-Auth-Username` in UTF-8, `X-Auth-Username-Encoded` with " +
 			"percent-encoding, `X-Auth-Scope`, `X-Auth-Roles`, `X-Auth-Org-Id` and `X-Auth-Org-Name`. " +
+			"`X-Auth-Robot` is `true` for a robot's API key. " +
 			"Each custom claim of the protected application is in a header `X-Auth-Claim-NAME`, percent-encoded.\n\n" +
 			"If the application is an API, its `routes` say which scope each method and path needs. Keystone then " +
 			"accepts no cookie and never redirects. The header `X-Auth-Claims` has all of the API's claims as JSON.\n\n" +
@@ -38,7 +39,7 @@ func verifyDoc() engine.Doc {
 		Query: verifyParameters(),
 		Headers: []string{
 			"X-Auth-Subject", "X-Auth-Type", "X-Auth-Client-Id", "X-Auth-Username", "X-Auth-Username-Encoded",
-			"X-Auth-Scope", "X-Auth-Roles", "X-Auth-Org-Id", "X-Auth-Org-Name",
+			"X-Auth-Scope", "X-Auth-Roles", "X-Auth-Org-Id", "X-Auth-Org-Name", "X-Auth-Robot",
 		},
 		Fails: []iam.Code{iam.InsufficientScope, iam.Forbidden, iam.RateLimitExceeded, iam.InvalidRequest},
 	}

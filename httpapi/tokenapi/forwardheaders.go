@@ -13,6 +13,7 @@ import (
 func appendIdentityHeaders(dst []byte, c *token.Claims, kib int) (_ []byte, isCut bool) {
 	dst = appendHeader(dst, "X-Auth-Subject: ", c.Subject)
 	dst = appendHeader(dst, "X-Auth-Type: ", c.Type)
+	dst = appendHeader(dst, "X-Auth-Robot: ", trueOrEmpty(c.Robot))
 	dst = appendHeader(dst, "X-Auth-Client-Id: ", c.ClientID)
 	dst = appendHeader(dst, "X-Auth-Username: ", c.Username)
 	dst = appendHeader(dst, "X-Auth-Org-Id: ", c.Organization.ID)
@@ -22,6 +23,13 @@ func appendIdentityHeaders(dst []byte, c *token.Claims, kib int) (_ []byte, isCu
 	dst, scopes := claims.AppendNames(append(dst, "\r\nX-Auth-Scope: "...), c.Scope, kib)
 	dst, roles := claims.AppendNames(append(dst, "\r\nX-Auth-Roles: "...), c.Roles, kib)
 	return append(dst, "\r\n"...), scopes < len(c.Scope) || roles < len(c.Roles)
+}
+
+func trueOrEmpty(is bool) string {
+	if is {
+		return "true"
+	}
+	return ""
 }
 
 func appendHeader(dst []byte, start, value string) []byte {

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/keystone-auth/keystone/importer/internal/naming"
@@ -18,6 +19,11 @@ func (s *Snapshot) UnusableElsewhere() (notes []string, err error) {
 			notes = append(notes, "only Keystone can check the secrets of these clients, so give them new ones in another system: "+naming.List(clients, naming.MostNamed))
 		}
 
+		if count := now.countOwnKeys(); count > 0 {
+			notes = append(notes, fmt.Sprintf("API keys that were created in Keystone stay behind, so their owners "+
+				"need new ones in another system or cluster: %d", count))
+		}
+
 		var ends lostEnds
 		holders := rolesThroughGroups{}
 		for u := range UserKind.All(now) {
@@ -33,6 +39,22 @@ func (s *Snapshot) UnusableElsewhere() (notes []string, err error) {
 		return nil
 	})
 	return notes, err
+}
+
+// countOwnKeys counts the API keys that have not ended, and that no import has brought.
+func (s *State) countOwnKeys() (count int) {
+	isImported := map[iam.ID]bool{}
+	for rec := range keyRecords.All(s) {
+		isImported[rec.Local()] = true
+	}
+
+	for _, k := range s.AllAPIKeys() {
+		isOwn := k.Type() == iam.TypeAPIKey && !isImported[k.ID]
+		if isOwn && !access.APIKeyEnded(access.Moment{State: s.Reader, Now: s.Now}, k) {
+			count++
+		}
+	}
+	return count
 }
 
 func (s *State) clientsWithNewSecrets() (ids []string) {

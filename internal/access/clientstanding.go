@@ -37,7 +37,7 @@ func StandingAtClient(m Moment, u iam.User, client *iam.Client) ClientStanding {
 		Paths:             subject.Paths(client),
 		HasSecondFactor:   has,
 		Decision:          decision,
-		NeedsSecondFactor: needs && !client.WaivesSecondFactor(),
+		NeedsSecondFactor: needs && !client.WaivesSecondFactor() && !u.Robot,
 	}
 }
 

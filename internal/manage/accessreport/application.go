@@ -28,6 +28,7 @@ func OfApplication(m access.Moment, client iam.Client, p Page) (out api.AccessRe
 			Username:        u.Username,
 			Email:           u.Email,
 			FullName:        ListedName(u),
+			IsRobot:         u.Robot,
 			HasSecondFactor: s.HasSecondFactor,
 			APIKeys:         s.APIKeys,
 			Paths:           Paths(s.Paths),

@@ -34,6 +34,9 @@ func WriteApplication(w io.Writer, report api.AccessReport) error {
 	var rows [][]string
 	for _, u := range report.Users {
 		through := cmp.Or(describePaths(u.Paths), "everybody")
+		if u.IsRobot {
+			through = "robot: " + through
+		}
 		rows = append(rows, []string{u.ID, u.Username, u.Email, u.FullName, strconv.FormatBool(u.HasSecondFactor), through, strconv.Itoa(u.APIKeys)})
 	}
 

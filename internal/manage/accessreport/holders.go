@@ -104,6 +104,10 @@ func (s *holderSearch) addPerson(u iam.User) (id iam.ID, added bool) {
 		LastUsed:     timeOrNull(access.LastUsed(s.State, u)),
 	}
 
+	if u.Robot {
+		person.Kind = api.HolderRobot
+	}
+
 	person.Through = describePaths(person.Paths)
 	if u.Superuser && s.right.scope != "" {
 		person.Through = strings.TrimSuffix("superuser"+pathSeparator+person.Through, pathSeparator)
@@ -162,12 +166,16 @@ func (s *holderSearch) waysFrom(group iam.ID) []api.AccessPath {
 	return ways
 }
 
+// kindsOfKeys has the kind of a key for each kind of owner.
+var kindsOfKeys = map[string]string{
+	api.HolderUser:    api.HolderUserKey,
+	api.HolderRobot:   api.HolderRobotKey,
+	api.HolderService: api.HolderServiceKey,
+}
+
 func (s *holderSearch) addKey(owner api.Holder, k iam.APIKey, end iam.Time) {
 	key := owner
-	key.Kind = api.HolderUserKey
-	if k.Service {
-		key.Kind = api.HolderServiceKey
-	}
+	key.Kind = kindsOfKeys[owner.Kind]
 
 	if owner.ID != "" {
 		key.KeyID, key.KeyName = k.ID.String(), k.Name

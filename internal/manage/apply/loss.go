@@ -159,6 +159,7 @@ func PreviewKeys(
 		Providers:                map[string]int{},
 		APIKeys:                  all.APIKeys,
 		SuspendedAPIKeys:         all.SuspendedAPIKeys,
+		PausedRobotKeys:          all.PausedRobotKeys,
 		DevicePasswords:          all.DevicePasswords,
 		SuspendedDevicePasswords: all.SuspendedDevicePasswords,
 		Partial:                  all.Partial,

@@ -35,6 +35,8 @@ func Describe(l api.AccessLoss, ofOnePerson bool) []string {
 		s.addIf(true, "%s (%s).", lost.Text, among(lost.Sites, lost.Count))
 	}
 
+	s.addIf(l.Robots > 0, "%s would lose access.", plural.Count(l.Robots, "robot", "robots"))
+	s.addIf(l.PausedRobotKeys > 0, "This would pause %s, until you undo the change.", PausedKeys(l))
 	s.aboutPeople(l.SecondFactor, "have to set up a second factor")
 	s.aboutPeople(l.SignedOut, "be signed out of a browser or an application")
 	s.addIf(EndedCredentials(l) != "", "These credentials would stop working: %s.", EndedCredentials(l))
@@ -42,7 +44,7 @@ func Describe(l api.AccessLoss, ofOnePerson bool) []string {
 		s.addIf(true, "The client %s would lose %s.", clientID, strings.Join(lost, ", "))
 	})
 
-	s.addIf(len(l.Usernames) > 0 && !ofOnePerson, "Affected: %s.", among(l.Usernames, l.People, l.SecondFactor, l.SignedOut))
+	s.addIf(len(l.Usernames) > 0 && !ofOnePerson, "Affected: %s.", among(l.Usernames, l.People+l.Robots, l.SecondFactor, l.SignedOut))
 	s.addIf(l.AffectsCaller, "This includes you.")
 	s.aboutGracePeriod(l.AfterGracePeriod)
 
@@ -54,7 +56,12 @@ func Describe(l api.AccessLoss, ofOnePerson bool) []string {
 	return s.all
 }
 
-// EndedCredentials lists people's credentials that a change ends, as in "1 password, 2 passkeys".
+// PausedKeys words the number of robots' keys that a change pauses.
+func PausedKeys(l api.AccessLoss) string {
+	return plural.Count(l.PausedRobotKeys, "API key of a robot", "API keys of robots")
+}
+
+// EndedCredentials lists the credentials that a change ends, as in "1 password, 2 passkeys".
 func EndedCredentials(l api.AccessLoss) string {
 	counts := map[string]int{string(iam.TypeAPIKey): l.APIKeys, string(iam.TypeDevicePassword): l.DevicePasswords}
 	maps.Copy(counts, l.Credentials)
@@ -76,6 +83,8 @@ func (c *Comparison) Afterward(user iam.ID) string {
 	before, after := access.ExplainSignIn(c.before, old), access.ExplainSignIn(c.after, next)
 
 	switch {
+	case old.Robot:
+		return ""
 	case after.CanSignIn() && !before.CanSignIn():
 		return "They would be able to sign in again."
 	case after.CanSignIn() || after.Decision == before.Decision || after.Decision == access.UnknownUser:

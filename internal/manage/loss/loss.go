@@ -294,14 +294,7 @@ func (c *Comparison) countNow(ctx context.Context) *api.AccessLoss {
 		if total.Partial {
 			break
 		}
-		if !u.Active || u.Blocked {
-			continue
-		}
-
-		l := c.Of(u)
-		l.addTo(total)
-
-		if l.Any() || l.MustSetUpFactor || l.SignedOut {
+		if c.countUser(u, total) {
 			total.AffectsCaller = total.AffectsCaller || u.ID == c.Caller
 			if c.ListsUsernames && len(total.Usernames) < maxUsernames {
 				total.Usernames = append(total.Usernames, u.Username)
@@ -311,6 +304,20 @@ func (c *Comparison) countNow(ctx context.Context) *api.AccessLoss {
 
 	slices.Sort(total.Usernames)
 	return total
+}
+
+// countUser adds what a user loses to the total, and tells whether the change affects them.
+func (c *Comparison) countUser(u iam.User, total *api.AccessLoss) bool {
+	switch {
+	case u.Robot:
+		return c.countRobot(u, total)
+	case !u.Active || u.Blocked:
+		return false
+	}
+
+	l := c.Of(u)
+	l.addTo(total)
+	return l.Any() || l.MustSetUpFactor || l.SignedOut
 }
 
 // users yields the users to compare, as they were before the change.

@@ -9,11 +9,12 @@ import (
 
 // This file decides when a change must wait for a person. The command line and a node's own file both ask it.
 
-// ScopesThatCountKeys can end people's keys by changing a rule. So they may count those keys, even without read:users.
+// ScopesThatCountKeys can end API keys by changing a rule. So they may count those keys, even without read:users.
 var ScopesThatCountKeys = []string{iam.ScopeWriteClients, iam.ScopeWriteRoles, iam.ScopeAdminCluster}
 
 // ReasonToStop says why a change that nobody watches must not be made, or returns "". The reason is that API keys or
-// device passwords would end for good, and that the change affects several people or several API keys.
+// device passwords would end for good, and that the change affects several people or several API keys. The keys of
+// people, robots and services count alike.
 func ReasonToStop(l api.AccessLoss) string {
 	keys := l.APIKeys - l.SuspendedAPIKeys
 	destroyed := EndedCredentials(api.AccessLoss{

@@ -131,11 +131,11 @@ func (e *examination) lastAdministratorExpiry(r *store.Reader) []expiry {
 }
 
 // keyExpiries lists the API keys or device passwords that still work, and whose owner will outlast them.
-func keyExpiries(wanted func(iam.APIKey) bool) func(*examination, *store.Reader) []expiry {
+func keyExpiries(wanted func(*store.Reader, iam.APIKey) bool) func(*examination, *store.Reader) []expiry {
 	return func(e *examination, r *store.Reader) (all []expiry) {
 		m := access.Moment{State: r, Now: iam.TimeOf(e.now)}
 		r.EachExpiringAPIKey(m.Now, m.Now.Add(renewalNotice), func(k iam.APIKey) {
-			if !wanted(k) || access.APIKeyEnded(m, k) || access.APIKeySuspended(r, k) {
+			if !wanted(r, k) || access.APIKeyEnded(m, k) || access.APIKeySuspended(r, k) {
 				return
 			}
 			if owner, stays := keyOwner(r, k); stays {

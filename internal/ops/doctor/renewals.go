@@ -33,9 +33,18 @@ var renewables = []renewable{
 	{"app_certificate", appCertificatesEnding, iam.ScopeReadClients, (*examination).appCertificateExpiries},
 	{"workload_trust", workloadTrustEnding, iam.ScopeReadClients, (*examination).workloadExpiries},
 	{"last_administrator", lastAdminEnding, "", (*examination).lastAdministratorExpiry},
-	{"service_key", serviceKeysEnding, iam.ScopeReadClients, keyExpiries(func(k iam.APIKey) bool { return k.Service })},
-	{"personal_key", personalKeysEnding, iam.ScopeReadUsers, keyExpiries(func(k iam.APIKey) bool { return !k.Service && k.Type() == iam.TypeAPIKey })},
-	{"device_password", devicePasswordsEnding, iam.ScopeReadUsers, keyExpiries(func(k iam.APIKey) bool { return k.Device })},
+	{"service_key", serviceKeysEnding, iam.ScopeReadClients, keyExpiries(isKeyOfService)},
+	{"robot_key", robotKeysEnding, iam.ScopeReadUsers, keyExpiries(isKeyOfRobot)},
+	{"personal_key", personalKeysEnding, iam.ScopeReadUsers, keyExpiries(isKeyOfPerson)},
+	{"device_password", devicePasswordsEnding, iam.ScopeReadUsers, keyExpiries(isDevicePassword)},
+}
+
+func isKeyOfService(_ *store.Reader, k iam.APIKey) bool   { return k.Service }
+func isKeyOfRobot(r *store.Reader, k iam.APIKey) bool     { return r.IsRobot(k.Owner) }
+func isDevicePassword(_ *store.Reader, k iam.APIKey) bool { return k.Device }
+
+func isKeyOfPerson(r *store.Reader, k iam.APIKey) bool {
+	return k.Type() == iam.TypeAPIKey && !k.Service && !r.IsRobot(k.Owner)
 }
 
 const (
@@ -43,6 +52,7 @@ const (
 	workloadTrustEnding      code = "workload_trust_expiring"
 	lastAdminEnding          code = "last_admin_expiring"
 	serviceKeysEnding        code = "service_keys_expiring"
+	robotKeysEnding          code = "robot_keys_expiring"
 	personalKeysEnding       code = "personal_keys_expiring"
 	devicePasswordsEnding    code = "device_passwords_expiring"
 
@@ -64,6 +74,11 @@ var (
 	serviceKeysEndingText = text{
 		serviceKeysEnding, warning, "%d API {key of a service expires|keys of services expire} within 30 days.",
 		"Create a new key and give it to the service. Then revoke the old key.", "keystone api-key create NAME --client CLIENT_ID", "connect/service-credentials.html#api-keys",
+	}
+	robotKeysEndingText = text{
+		robotKeysEnding, warning, "%d API {key of a robot expires|keys of robots expire} within 30 days.",
+		"Rotate each key, or ask its organization to do so.", "keystone api-key rotate KEY_ID",
+		"reference/accounts.html#robots",
 	}
 	// In a large organization, somebody's key or password is always due. So these two findings are not warnings, which
 	// would make doctor --strict fail.

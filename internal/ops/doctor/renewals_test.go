@@ -39,6 +39,12 @@ func TestThirtyDaysNotice(t *testing.T) {
 		serviceKeysEnding: func(p *patient, end time.Time) {
 			p.putKey(iam.APIKey{Owner: p.putService(true), Service: true, ClientID: "billing"}, end)
 		},
+		robotKeysEnding: func(p *patient, end time.Time) {
+			robot := iam.User{ID: iam.NewID(), Username: "acme-prod", Active: true, Robot: true}
+			p.tx.PutUser(robot)
+			p.putService(true)
+			p.putKey(iam.APIKey{Owner: robot.ID, ClientID: "billing"}, end)
+		},
 		authorityEnding: func(p *patient, end time.Time) {
 			p.local.Authorities = map[string][]*x509.Certificate{"KEYSTONE_MTLS_CA": {{Subject: pkix.Name{CommonName: "Plant"}, NotAfter: end}}}
 		},

@@ -12,6 +12,8 @@ export interface IntrospectorOptions extends ClientOptions {
 }
 /** What a good token says, whether it was checked offline or by introspection. */
 export interface TokenClaims extends Pick<Claims, "iss" | "sub" | "aud" | "exp" | "client_id" | "scope" | "sid" | "roles" | "username" | "auth_time" | "acr" | "amr" | "idp" | "cnf">, Pick<Claims, "org_id" | "org_name"> {
+    /** True for a robot: an account that is no person, and has only API keys. */
+    is_robot?: boolean;
     [claim: string]: unknown;
 }
 /** What Keystone says about a token (RFC 7662). */

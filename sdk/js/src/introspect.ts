@@ -24,6 +24,8 @@ export interface IntrospectorOptions extends ClientOptions {
 export interface TokenClaims
 	extends Pick<Claims, "iss" | "sub" | "aud" | "exp" | "client_id" | "scope" | "sid" | "roles" | "username" | "auth_time" | "acr" | "amr" | "idp" | "cnf">,
 		Pick<Claims, "org_id" | "org_name"> {
+	/** True for a robot: an account that is no person, and has only API keys. */
+	is_robot?: boolean;
 	[claim: string]: unknown;
 }
 

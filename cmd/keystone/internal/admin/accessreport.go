@@ -167,6 +167,9 @@ func (r *applicationReport) print(cmd *cobra.Command) error {
 	slices.SortFunc(all.Users, func(a, b api.AccessUser) int { return strings.Compare(a.Username, b.Username) })
 	rows := make([]table.Row, 0, len(all.Users))
 	for _, u := range all.Users {
+		if u.IsRobot {
+			u.Username += " (robot)"
+		}
 		rows = append(rows, table.Row{u.Username, u.Email, yes(u.HasSecondFactor), withKeys(cmp.Or(pathLines(u.Paths), "everybody"), u.APIKeys)})
 	}
 

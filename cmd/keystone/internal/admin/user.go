@@ -69,7 +69,9 @@ func userState(u api.User) string {
 	if u.NoAccess == "" && keysHaveLapsed(u.Confirmation) {
 		words = append(words, "keys stopped until a sign-in at the provider")
 	}
-	if u.IsOutsider {
+	if u.IsRobot {
+		words = append(words, "robot")
+	} else if u.IsOutsider {
 		words = append(words, "outsider")
 	}
 	if !u.IsVerified && u.Email != "" {
@@ -103,8 +105,12 @@ func obstacleRows(o *api.Obstacle) []table.Row {
 
 // warnOfObstacle says if a user can't sign in after a change that was meant to let them in.
 func warnOfObstacle(cmd *cobra.Command, u api.User) {
+	what := "sign in"
+	if u.IsRobot {
+		what = "use API keys"
+	}
 	if o := u.Obstacle; o != nil && !o.SelfService {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s can't sign in yet. %s %s\n", printable(u.Username), o.Cause, o.NextStep)
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s can't %s yet. %s %s\n", printable(u.Username), what, o.Cause, o.NextStep)
 	}
 }
 
@@ -191,13 +197,14 @@ func userCreateCommand() *cobra.Command {
 	var r api.CreateUserRequest
 	var passwordFile string
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use:   "create",
+		Use:   "create [USERNAME]",
 		Short: "Create a user",
 		Long:  "Creates an account. Without --password-file or --invite, Keystone generates a password and prints it once, on standard error.",
 		Example: `  keystone user create --username ada --email ada@example.org
   keystone user create --username ada --invite --expires 2030-06-30
-  keystone user create --username ada --email ada@example.org --role user --role auditor --password-file ./password`,
-		Args: cobra.NoArgs,
+  keystone user create --username ada --email ada@example.org --role user --role auditor --password-file ./password
+  keystone user create acme-prod --robot --organization acme`,
+		Args: cobra.MaximumNArgs(1),
 	}))
 
 	f := cmd.Flags()
@@ -214,12 +221,19 @@ func userCreateCommand() *cobra.Command {
 	cli.SetsField(f, "password", "password-file")
 	flags.Bool(&r.WithoutPassword, "invite", "set no password, and print a link with which the person chooses a password")
 	flags.Bool(&r.MustChangePassword, "temporary", "require the person to choose a new password at the first sign-in")
+	flags.Bool(&r.IsRobot, "robot", "create a robot, which has only API keys, and no email address, password or default role")
 	f.String("expires", "", expiresUsage)
 	cli.SetsField(f, "expires_at", "expires")
 	cmd.MarkFlagsMutuallyExclusive("invite", "password-file")
 	cmd.MarkFlagsMutuallyExclusive("invite", "temporary")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if r.Username == "" {
+	cmd.MarkFlagsMutuallyExclusive("invite", "robot")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(args) > 0 && r.Username != "":
+			return errors.New("give the username either as the argument or with --username")
+		case len(args) > 0:
+			r.Username = args[0]
+		case r.Username == "":
 			return errors.New("a user needs --username")
 		}
 
@@ -238,7 +252,7 @@ func userCreateCommand() *cobra.Command {
 }
 
 func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api.CreateUserRequest) error {
-	generated := r.Password == "" && !r.WithoutPassword
+	generated := r.Password == "" && !r.WithoutPassword && !r.IsRobot
 	if generated {
 		r.Password = newpassword.Generate(ctx, c, r.Username, r.Email)
 	}

@@ -45,6 +45,9 @@ func optionalCells(u api.User) map[string]string {
 	if u.IsOutsider {
 		cells["is_outsider"] = "true"
 	}
+	if u.IsRobot {
+		cells["is_robot"] = "true"
+	}
 	if u.Organization != "" {
 		cells["organization"] = u.Organization
 	}

@@ -53,7 +53,8 @@ func userListCommand() *cobra.Command {
 	return cmd
 }
 
-const userStates = `"active", "disabled", "locked", "verified", "unverified", "invited", "outsider", "no-access", "suspended", "no-password" or "no-second-factor"`
+const userStates = `"active", "disabled", "locked", "verified", "unverified", "invited", "outsider", ` +
+	`"robot", "person", "no-access", "suspended", "no-password" or "no-second-factor"`
 
 func readState(q *client.UserQuery, state string) error {
 	yes, no := true, false
@@ -77,6 +78,10 @@ func readState(q *client.UserQuery, state string) error {
 		q.Invited = &yes
 	case "outsider":
 		q.Outsider = &yes
+	case "robot":
+		q.Robot = &yes
+	case "person":
+		q.Robot = &no
 	case "no-password":
 		q.HasPassword = &no
 	case "no-second-factor":
@@ -170,6 +175,9 @@ func readUsers(
 		for _, u := range list.Users {
 			if q.Outsider != nil && !u.IsOutsider {
 				return page, count, errOutsidersUnknown
+			}
+			if q.Robot != nil && *q.Robot && !u.IsRobot { // the node has ignored the filter
+				return page, count, errors.New("can't list robots, because the node runs a release before 0.13.0")
 			}
 			if q.Organization != "" && !u.IsOutsider {
 				return page, count, errOrganizationsUnknown

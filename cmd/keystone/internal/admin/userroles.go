@@ -234,6 +234,7 @@ func sessionEndCommand() *cobra.Command {
 				return err
 			}
 
+			defer printEndedKeys(cmd, done.EndedKeys)
 			ended := done.SessionsTerminated + done.BrowsersSignedOut // as "session list" counts them
 			if cli.Summarize(cmd, "Ended %s for %s.", plural.Count(ended, "session", "sessions"), ref) {
 				return nil
@@ -245,6 +246,12 @@ func sessionEndCommand() *cobra.Command {
 
 	cmd.Flags().StringVar(&session, "session", "", "end only the session with this ID")
 	return cmd
+}
+
+func printEndedKeys(cmd *cobra.Command, keys []api.Credential) {
+	for _, key := range keys {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Also revoked: %s %q (%s).\n", key.Title, key.Name, key.ID)
+	}
 }
 
 // endOneSession ends one session of the user. It refuses the ID of another user's session, which must be a mistake.

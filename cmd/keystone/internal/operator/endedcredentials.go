@@ -25,13 +25,13 @@ func printEndedCredentials(w io.Writer, loss api.AccessLoss) {
 	}
 
 	ended := api.AccessLoss{Credentials: loss.Credentials}
-	if loss.People <= 1 {
+	if loss.People+loss.Robots <= 1 {
 		ended.APIKeys = loss.APIKeys
 	}
 	if text := losses.EndedCredentials(ended); text != "" {
 		fmt.Fprintf(w, "This change ends %s%s.\n", atLeast, text)
 	}
-	if loss.People == 1 {
+	if loss.People == 1 && loss.Robots == 0 {
 		printRevokedKeys(w, "device password", loss.DevicePasswords, loss.SuspendedDevicePasswords)
 	}
 }

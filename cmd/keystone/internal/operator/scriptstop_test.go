@@ -46,6 +46,7 @@ func TestScriptStopsIfItsPreviewFails(t *testing.T) {
 		"a failed preview":     {update(true), 500, `{}`, "--yes=false", false},
 		"no right to preview":  {update(true), 403, `{}`, "--yes=false", true},
 		"only suspended keys":  {update(true), 200, `{"people":2,"api_keys":2,"suspended_api_keys":2}`, "--yes=false", true},
+		"paused keys":          {update(true), 200, `{"robots":2,"paused_robot_keys":2}`, "--yes=false", true},
 		"keys of one person":   {update(true), 200, `{"people":1,"api_keys":5}`, "--yes=false", false},
 		"a revocation goes on": {update(false), 500, `{}`, "--yes=false", true},
 	} {

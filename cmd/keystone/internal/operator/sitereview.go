@@ -81,7 +81,14 @@ func printReview(cmd *cobra.Command, path string, loss api.AccessLoss) (question
 
 // printLastingLoss prints the losses that undoing the change may not repair. It returns what to confirm, or "" if there are none.
 func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
-	if loss.People > 1 {
+	if loss.PausedRobotKeys > 0 {
+		fmt.Fprintf(w, "This change pauses %s, until you undo it.\n", losses.PausedKeys(loss))
+	}
+	if loss.PausedRobotKeys > 1 {
+		question = "the change pauses these keys"
+	}
+
+	if loss.People+loss.Robots > 1 {
 		printRevokedKeys(w, "API key", loss.APIKeys, loss.SuspendedAPIKeys)
 		printRevokedKeys(w, "device password", loss.DevicePasswords, loss.SuspendedDevicePasswords)
 		if loss.APIKeys+loss.DevicePasswords > 0 {

@@ -61,6 +61,11 @@ class Claims(Mapping[str, Any]):
         return self._data.get("org_name")
 
     @property
+    def is_robot(self) -> bool:
+        """Whether the caller is a robot: an account that is no person, and has only API keys."""
+        return self._data.get("is_robot") is True
+
+    @property
     def audiences(self) -> frozenset[str]:
         """The services for which the token was made."""
         return self._audiences

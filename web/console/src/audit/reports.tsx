@@ -59,7 +59,7 @@ function Rows<T>({ title, query, columns }: { title: string; query: UseInfiniteQ
 	);
 }
 
-const kinds: Record<string, string> = { user: "Person", service: "Service", user_key: "Person's API key", service_key: "Service's API key" };
+const kinds: Record<string, string> = { user: "Person", robot: "Robot", robot_key: "Robot's API key", service: "Service", user_key: "Person's API key", service_key: "Service's API key" };
 
 // On a phone, the columns for the dates are hidden, so the dates stand below the name.
 function HolderName({ holder }: { holder: Schemas["Holder"] }) {

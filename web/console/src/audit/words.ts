@@ -274,6 +274,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"user.link_renewed": "let an identity provider link the account of {} once more",
 	"user.confirmed": "confirmed {} in place of their identity provider",
 	"user.revoked": "revoked all tokens of {}",
+	"user.robot_created": "created the robot {}",
 	"user.roles_changed": "changed the roles of {}",
 	"user.organization_changed": "changed the organization of {}",
 	"user.outsider_changed": ["marked {} as an outsider", "lifted the outsider mark of {}"],

@@ -84,7 +84,7 @@ export function Report({ id }: { id: string }) {
 							{users.map((user) => (
 								<li key={user.id}>
 									<Link href={address.link({ tab: "activity", explain: user.username })}>{user.full_name || user.username}</Link>
-									<span className="quiet">{user.paths.map(wayOf).join("; ")}</span>
+									<span className="quiet">{user.is_robot && "Robot · "}{user.paths.map(wayOf).join("; ")}</span>
 								</li>
 							))}
 							{atSites.map((user) => (

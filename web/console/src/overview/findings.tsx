@@ -56,6 +56,7 @@ export const places: Record<string, [label: string, path: string]> = {
 	registration_grants_admin: setting("KEYSTONE_REGISTRATION"),
 	registration_open: setting("KEYSTONE_REGISTRATION"),
 	retired_sites_know_passwords: sites,
+	robot_keys_expiring: ["See the robots", "/users?state=robot"],
 	saml_certificate_expiring: ["Create the next certificate", "/keys"],
 	service_keys_expiring: ["See the applications", "/clients"],
 	settings_ignored: cluster,

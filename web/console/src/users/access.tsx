@@ -21,7 +21,7 @@ export function UserAccess({ user }: { user: Editable<User> }) {
 	const may = useMay();
 	const { row } = user;
 	const superuser = allows(row, "change_superuser");
-	const read = (entered: Entered) => ({ groups: entered.all("groups"), roles: entered.all("roles"), reason: reasonOf(entered), is_outsider: entered.checked("is_outsider"), ...(superuser && { is_superuser: entered.checked("is_superuser") }) });
+	const read = (entered: Entered) => ({ groups: entered.all("groups"), roles: entered.all("roles"), reason: reasonOf(entered), ...(!row.is_robot && { is_outsider: entered.checked("is_outsider") }), ...(superuser && { is_superuser: entered.checked("is_superuser") }) });
 	return (
 		<div className="split">
 			<EditCard title="Groups and roles" of={{ ...user, allowed: allows(row, "administer_user") && !row.fed }} read={read}>
@@ -30,7 +30,7 @@ export function UserAccess({ user }: { user: Editable<User> }) {
 						<Picker legend="Groups" name="groups" source={groupSource} chosen={user.groups} />
 						<Picker legend="Roles" name="roles" source={roleSource} chosen={user.roles} />
 						<ReasonField entered={(user as { reason?: string }).reason} />
-						<Check label="Outsider" name="is_outsider" defaultChecked={user.is_outsider ?? false} hint="Can use only the applications that name one of their groups or roles. Setting this signs the person out." />
+						{!row.is_robot && <Check label="Outsider" name="is_outsider" defaultChecked={user.is_outsider ?? false} hint="Can use only the applications that name one of their groups or roles. Setting this signs the person out." />}
 						{superuser && <Check label="Superuser" name="is_superuser" defaultChecked={user.is_superuser} hint="Has every scope, regardless of roles." />}
 					</>
 				)}

@@ -37,6 +37,9 @@ function optionalCells(user: User): Map<string, string> {
 	if (user.is_outsider) {
 		cells.set("is_outsider", "true");
 	}
+	if (user.is_robot) {
+		cells.set("is_robot", "true");
+	}
 	if (user.organization) {
 		cells.set("organization", user.organization);
 	}

@@ -17,6 +17,7 @@ import { Credentials } from "./credentials";
 import { Profile } from "./profile";
 import { UserSessions } from "./sessions";
 import { UserActions } from "./situations";
+import { RobotKeys } from "./robot";
 import { Obstacle } from "./standing";
 import { State } from "./state";
 import { Summary } from "./summary";
@@ -58,12 +59,12 @@ export function UserPage({ id, close }: { id: string; close: () => void }) {
 							<UserActions user={user} close={close} />
 							<Tabs
 								tabs={[
-									["summary", "Summary", <Summary key="summary" user={user} />],
+									user.is_robot ? ["credentials", "API keys", <RobotKeys key="keys" robot={editable} />] : ["summary", "Summary", <Summary key="summary" user={user} />],
 									["profile", "Profile", <Profile key="profile" user={editable} />],
 									["access", "Access", <UserAccess key="access" user={editable} />],
-									["credentials", "Credentials", <Fragment key="credentials"><Credentials user={editable} /><UserSites user={user} /></Fragment>],
-									["sessions", "Sessions", <UserSessions key="sessions" user={user} />],
-									may("read:audit") && ["history", "History", <History key="history" id={user.id} signsIn />],
+									!user.is_robot && ["credentials", "Credentials", <Fragment key="credentials"><Credentials user={editable} /><UserSites user={user} /></Fragment>],
+									!user.is_robot && ["sessions", "Sessions", <UserSessions key="sessions" user={user} />],
+									may("read:audit") && ["history", "History", <History key="history" id={user.id} signsIn={!user.is_robot} />],
 								]}
 							/>
 						</>
@@ -78,7 +79,7 @@ function About({ user }: { user: User }) {
 	return (
 		<>
 			{user.email || user.username} · {user.organization && <><OrganizationLink name={user.organization} /> · </>}
-			<State user={user} /> · {user.is_outsider && !user.organization && "outsider · "}{user.last_login ? "signed in " : "has never signed in"}
+			<State user={user} /> · {user.is_outsider && !user.organization && !user.is_robot && "outsider · "}{user.is_robot ? "robot" : user.last_login ? "signed in " : "has never signed in"}
 			{user.last_login && <Time at={user.last_login} />}
 			{user.last_used && user.last_used !== user.last_login && <> · last used <Time at={user.last_used} /></>} <Origin of={user} />
 		</>

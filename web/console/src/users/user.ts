@@ -9,7 +9,8 @@ export const isLocked = (user: User) => Boolean(user.locked_until && Date.parse(
 // obstacleOf leaves out what the sign-in page solves, such as a temporary password.
 export const obstacleOf = (user: User) => (user.obstacle?.self_service ? undefined : user.obstacle);
 
-export const isLockedDown = (user: User) => user.hold === "locked_down";
+// A robot needs no recovery, because its lock-down has ended all of its keys.
+export const isLockedDown = (user: User) => user.hold === "locked_down" && !user.is_robot;
 
 // directoryOf names the LDAP directory that checks the password, if one does.
 export const directoryOf = (user: User) => user.owner?.match(/^ldap:(.*)/)?.[1];

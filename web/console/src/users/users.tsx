@@ -13,6 +13,7 @@ import { bulkActions } from "./actions";
 import { ExportPeople } from "./export";
 import { NewUser } from "./new";
 import { UserPage } from "./page";
+import { NewRobot } from "./robot";
 import { State } from "./state";
 import { type User, nameOf } from "./user";
 
@@ -25,6 +26,8 @@ const states: Record<string, object> = {
 	unconfirmed: { is_verified: false },
 	invited: { is_invited: true },
 	outsider: { is_outsider: true },
+	robot: { is_robot: true },
+	person: { is_robot: false },
 	"no-password": { has_password: false },
 	"no-second-factor": { has_second_factor: false },
 };
@@ -38,12 +41,12 @@ const columns: Column<User>[] = [
 				<Face name={nameOf(user)} />
 				<span>
 					<MarkedName name={nameOf(user)} of={user} />
-					<span className="narrow">{user.email || user.username}</span>
+					<span className="narrow">{user.is_robot ? "Robot" : user.email || user.username}</span>
 				</span>
 			</span>
 		),
 	},
-	{ name: "Email", sort: "email", wide: true, cell: (user) => user.email },
+	{ name: "Email", sort: "email", wide: true, cell: (user) => (user.is_robot ? <span className="quiet">Robot</span> : user.email) },
 	{ name: "Groups", wide: true, cell: (user) => <Badges names={user.groups} /> },
 	{ name: "Roles", wide: true, cell: (user) => <Badges names={user.roles} /> },
 	{ name: "Signed in", sort: "last_login", wide: true, cell: (user) => <Time at={user.last_login} /> },
@@ -97,6 +100,8 @@ function UserList({ close }: { close: () => void }) {
 							["unconfirmed", "Email not confirmed"],
 							["invited", "Invited"],
 							["outsider", "Outsiders"],
+							["robot", "Robots"],
+							["person", "Not robots"],
 							["no-password", "No password"],
 							["no-second-factor", "No second factor"],
 						],
@@ -117,13 +122,18 @@ function UserList({ close }: { close: () => void }) {
 								Import a file
 							</Link>
 						)}
+						{may("admin:users") && (
+							<button type="button" onClick={() => address.set({ new: "robot" })}>
+								New robot
+							</button>
+						)}
 						{create}
 					</div>
 				}
 				bulk={(may("admin:users") || may("support:users")) && { read: readPage, name: nameOf, actions: bulkActions }}
 				empty={<Empty title="There are no people yet">{create}</Empty>}
 			/>
-			{address.isCreating && may("write:users") && <NewUser close={close} />}
+			{address.isCreating && may("write:users") && (address.get("new") === "robot" ? <NewRobot close={close} /> : <NewUser close={close} />)}
 		</>
 	);
 }

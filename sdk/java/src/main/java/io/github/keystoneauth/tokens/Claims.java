@@ -49,6 +49,11 @@ public final class Claims {
     return fields.get("org_name") instanceof String name ? name : null;
   }
 
+  /** Tells whether the caller is a robot: an account that is no person, and has only API keys. */
+  public boolean isRobot() {
+    return Boolean.TRUE.equals(fields.get("is_robot"));
+  }
+
   /** Returns the services for which the token was issued. */
   public List<String> audiences() {
     return audiences;
