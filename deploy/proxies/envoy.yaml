@@ -26,7 +26,16 @@ static_resources:
                 always_set_request_id_in_response: true
                 access_log:
                   - name: envoy.access_loggers.stdout
-                    typed_config: {"@type": type.googleapis.com/envoy.extensions.access_loggers.stream.v3.StdoutAccessLog}
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.access_loggers.stream.v3.StdoutAccessLog
+                      log_format:
+                        text_format_source:
+                          # Envoy's usual fields, and the trace.
+                          inline_string: >
+                            [%START_TIME%] "%REQ(:METHOD)% %REQ(X-ENVOY-ORIGINAL-PATH?:PATH)% %PROTOCOL%" %RESPONSE_CODE%
+                            %RESPONSE_FLAGS% %BYTES_RECEIVED% %BYTES_SENT% %DURATION% %RESP(X-ENVOY-UPSTREAM-SERVICE-TIME)%
+                            "%REQ(X-FORWARDED-FOR)%" "%REQ(USER-AGENT)%" "%REQ(X-REQUEST-ID)%" "%REQ(:AUTHORITY)%"
+                            "%UPSTREAM_HOST%" "%REQ(TRACEPARENT)%"
                 normalize_path: true
                 merge_slashes: true
                 strip_any_host_port: true

@@ -15,9 +15,10 @@
 #   --entryPoints.verify.forwardedHeaders.trustedIPs=127.0.0.1
 # If you have entry points for the public ports already, keep their names. Also add 127.0.0.1 to KEYSTONE_TRUSTED_PROXIES.
 #
-# These options log each request's ID. To learn why a request was refused, run: keystone token explain --request ID
+# These options log each request's IDs, duration and server. To learn why a request was refused, run: keystone token explain --request ID
 #   --accessLog.format=json
 #   --accessLog.fields.headers.names.X-Request-Id=keep
+#   --accessLog.fields.headers.names.Traceparent=keep
 
 http:
   routers:

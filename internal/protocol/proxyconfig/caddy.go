@@ -109,6 +109,9 @@ func (w *writer) caddyLog() {
 			}
 		}
 	}
+	# With Caddy 2.8 or later, these lines add the trace and the last server that was asked.
+	# log_append traceparent {http.request.header.Traceparent}
+	# log_append upstream {http.reverse_proxy.upstream.hostport}
 }`)
 }
 

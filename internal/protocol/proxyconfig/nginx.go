@@ -13,6 +13,9 @@ import (
 // NginxLog is the file to which nginx logs the requests for a host with an API.
 const NginxLog = "/var/log/nginx/access.log"
 
+// nginxNoteCheck keeps the node and the duration of a check for the log. A location with other such lines must repeat it.
+const nginxNoteCheck = `auth_request_set $keystone_check "$upstream_addr $upstream_response_time";`
+
 // nginxAnswerID puts the request's ID into the answer, once.
 const nginxAnswerID = `
         proxy_hide_header X-Request-ID;
@@ -80,9 +83,12 @@ upstream {{name}} {`)
     keepalive {{idle}};
 }
 
-# The usual format, with the request's ID at the end.
+# The usual format, followed by the request's ID, its trace ID, its seconds, and the server that answered.
+# The field check has the node that checked the request, and its seconds.
+# Hosts with an API use this format. For the others, name it in your own access_log line.
 log_format {{name}} '$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent '
-    '"$http_referer" "$http_user_agent" $keystone_request_id';`)
+    '"$http_referer" "$http_user_agent" $keystone_request_id trace=$keystone_trace_id time=$request_time '
+    'upstream="$upstream_addr" check="$keystone_check"';`)
 }
 
 // nginxServer begins a server block.
@@ -130,6 +136,9 @@ server {
 	w.write(`
     set $keystone_request_id $request_id;
     if ($http_x_request_id ~ "` + requestIDForm + `") { set $keystone_request_id $http_x_request_id; }
+    set $keystone_trace_id "-";
+    if ($http_traceparent ~ "^[0-9a-f]{2}-([0-9a-f]{32})-") { set $keystone_trace_id $1; }
+    ` + nginxNoteCheck + `
 
     # Allow upgrades only to WebSockets. After an upgrade to h2c, later requests would bypass the checks in this file.
     set $keystone_upgrade "";
@@ -190,6 +199,7 @@ func (w *writer) nginxWebsite(s *site) {
         }`)
 	w.write(`
         auth_request /_keystone/{{id}};
+        ` + nginxNoteCheck + `
         error_page 401 403 500 = @keystone-{{id}};
         # Keeps pages out of the cache of a shared computer. If your http block has add_header lines, repeat them here.
         auth_request_set $keystone_cache $upstream_http_x_keystone_cache_control;

@@ -66,9 +66,10 @@ func (w *writer) traefikEntryPoints() {
 
 	w.write(`
 #
-# These options log each request's ID. To learn why a request was refused, run: keystone token explain --request ID
+# These options log each request's IDs, duration and server. To learn why a request was refused, run: keystone token explain --request ID
 #   --accessLog.format=json
-#   --accessLog.fields.headers.names.X-Request-Id=keep`)
+#   --accessLog.fields.headers.names.X-Request-Id=keep
+#   --accessLog.fields.headers.names.Traceparent=keep`)
 }
 
 // traefikRouter is one router. Its texts can have placeholders.

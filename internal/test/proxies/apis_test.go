@@ -145,6 +145,9 @@ func requestsHaveIDs(t *testing.T, s *stage, call func(string, ...string) answer
 	}
 
 	testwait.Poll(t, "the proxy's log lacks an ID", func() error { return s.findInLog(acceptedID, refusedIDs[0]) })
+	if s.proxy != "caddy" { // which can add fields only from version 2.8
+		testwait.Poll(t, "the proxy's log lacks the trace", func() error { return s.findInLog(trace[3:35]) })
+	}
 }
 
 // pageReadsRefusals calls from another origin, which is not in ALLOWED_ORIGINS and which the API does not list.
