@@ -30,11 +30,23 @@ type RecordedCheck struct {
 	// The ID of the token's user, or the client_id of its service. Absent unless the token is genuine.
 	Subject    string  `json:"subject,omitzero"`
 	DurationMs float64 `json:"duration_ms"` // How long the node took, in milliseconds.
+	// What a slow check waited for. Absent if the node was only busy.
+	Phases Phases `json:"phases,omitzero"`
 	// A code such as `expired`, `revoked` or `wrong_audience`. It is `slow` if the token was accepted. It begins with
 	// `caller_` if the credentials of the service that asked were refused.
 	Reason      string `json:"reason"`
 	Explanation string `json:"explanation"`     // A sentence that explains the reason.
 	Remedy      string `json:"remedy,omitzero"` // How to solve the problem.
+}
+
+// Phases says how long a request waited for each thing, in milliseconds.
+type Phases struct {
+	LeaseMs    float64 `json:"lease_ms,omitzero"`     // For the leader to confirm that the node's data is current.
+	HashWaitMs float64 `json:"hash_wait_ms,omitzero"` // For a turn to hash a password or an imported secret.
+	HashMs     float64 `json:"hash_ms,omitzero"`      // For that hash.
+	ProviderMs float64 `json:"provider_ms,omitzero"`  // For an outside server, such as an identity provider.
+	CommitMs   float64 `json:"commit_ms,omitzero"`    // For the cluster to save a change.
+	FenceMs    float64 `json:"fence_ms,omitzero"`     // For all nodes to confirm a revocation.
 }
 
 // RefusalCount is the number of a client's checks that had one reason.

@@ -29,7 +29,10 @@ func TestCheckThatWaitsForTheLeaderIsRecorded(t *testing.T) {
 
 	checks := s.recordedChecks(s.admin.AccessToken, "frozen")
 	if len(checks) != 1 || checks[0].Reason != "slow" || checks[0].ClientID != "demo" {
-		t.Errorf("the record has %+v", checks)
+		t.Fatalf("the record has %+v", checks)
+	}
+	if phases := checks[0].Phases; phases.LeaseMs < 250 || phases != (api.Phases{LeaseMs: phases.LeaseMs}) {
+		t.Errorf("it has waited for %+v", phases)
 	}
 }
 

@@ -49,13 +49,17 @@ func newShortStack(t testing.TB, secure bool, options ...option) *shortStack {
 		}
 
 		node.read = func(context.Context, lease.Consistency) (lease.Reading, error) {
-			if wait := s.wait.Load(); wait > 0 {
+			wait := s.wait.Load()
+			if wait > 0 {
 				<-time.After(time.Duration(wait))
 			}
 			if s.general.Add(1); s.noLease.Load() {
 				return lease.Reading{}, iam.Unavailable(time.Second, "No lease.")
 			}
-			return reading(), nil
+
+			read := reading()
+			read.Waited = wait > 0
+			return read, nil
 		}
 
 		c.Leased = func() (lease.Reading, bool) { return reading(), !s.off.Load() && !s.noLease.Load() }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/otlp"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/serve"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -51,7 +52,7 @@ func serveByChrony() {
 		}
 	}()
 
-	cmd := serve.Command()
+	cmd := serve.Command(otlp.Connect)
 	cmd.Version = version
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := config.Load(cmd.Flags(), os.Environ())
@@ -60,7 +61,7 @@ func serveByChrony() {
 		}
 
 		c.Node.Now = func() iam.Time { return iam.Now().Add(time.Duration(offset.Load())) }
-		return serve.RunNode(cmd, c)
+		return serve.RunNode(cmd, c, otlp.Connect)
 	}
 	if err := cmd.Execute(); err != nil {
 		log.Fatal(err)

@@ -25,6 +25,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/listenercmd"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/machine"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/otlp"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/secretcmd"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/serve"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/setup"
@@ -70,7 +71,7 @@ For a cluster:  keystone init      prepares this machine, and prints how other m
 		Version:       version,
 	}
 	root.SetFlagErrorFunc(cli.FlagError)
-	root.AddCommand(serve.Command(), setup.InitCommand(), dev.Command(), clustercmd.Command(), health.Command(), secretcmd.Command(), versionCommand(), config.EnvironmentTopic())
+	root.AddCommand(serve.Command(otlp.Connect), setup.InitCommand(), dev.Command(), clustercmd.Command(), health.Command(), secretcmd.Command(), versionCommand(), config.EnvironmentTopic())
 	root.AddCommand(operator.LoginCommand(), operator.LogoutCommand(), sshcmd.Command(), listenercmd.Command())
 	root.AddCommand(config.Command(), cli.CompletionCommand())
 	root.AddCommand(admin.AccessCommand(backupcmd.AddReader))

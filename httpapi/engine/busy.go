@@ -29,7 +29,7 @@ func newRefreshQueue() *wait.Queue {
 
 // RequestContext returns a context that ends at the route's timeout, and identifies the caller to queues.
 func (x *Exchange) RequestContext() (context.Context, context.CancelFunc) {
-	ctx := x.withCaller(x.server.life)
+	ctx := x.withCaller(x.Context())
 	if x.pending != nil {
 		ctx = state.WithGate(ctx, x.pending.admitCommand)
 	}

@@ -102,7 +102,7 @@ func (x *Exchange) identify() error {
 
 	claims, err := x.server.View.Verify(value, x.Now)
 	if err != nil && x.server.View.Unheard(value) {
-		if err := x.server.State.CatchUp(x.server.life); err != nil {
+		if err := x.server.State.CatchUp(x.Context()); err != nil {
 			return err
 		}
 		claims, err = x.server.View.Verify(value, x.Now)
@@ -162,7 +162,7 @@ func (x *Exchange) identifyDirectory(scheme, value []byte) (_, _ []byte, err err
 		return nil, nil, err
 	}
 
-	ctx, cancel := context.WithTimeout(x.server.life, RequestTimeout)
+	ctx, cancel := context.WithTimeout(x.Context(), RequestTimeout)
 	defer cancel()
 
 	directory, token, err := x.server.OAuth.AuthenticateDirectory(ctx, presented, x.Origin())

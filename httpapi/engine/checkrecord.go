@@ -9,12 +9,14 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
+	"github.com/keystone-auth/keystone/internal/run/phase"
 )
 
 // Token checks are too many to log, so a node records only those that it refuses or answers slowly. A handler calls
 // NoteInactive for each token that it reports as inactive. The engine records all errors by itself.
 
-// SlowCheck is how long a token check must take to be recorded although it succeeds.
+// SlowCheck is how long a token check must take to be recorded although it succeeds. The log line of another request
+// that takes this long has its phases.
 const SlowCheck = 250 * time.Millisecond
 
 // inactiveToken is why the token at a position in the request is inactive.
@@ -46,6 +48,7 @@ type finishedCheck struct {
 	at       iam.Time
 	took     time.Duration
 	isSlow   bool
+	phases   api.Phases
 	clientID string
 	caller   oauth.Caller
 
@@ -57,8 +60,7 @@ type finishedCheck struct {
 }
 
 // recordCheck records a request of the general path, if it is a check that was refused or slow.
-func (x *Exchange) recordCheck(took time.Duration) {
-	isSlow := took-x.paused >= SlowCheck
+func (x *Exchange) recordCheck(took time.Duration, isSlow bool, ifSlow phase.Totals) {
 	wentWell := x.failure == nil && len(x.inactive) == 0 && !isSlow
 	if wentWell || !x.Route.checksTokens() {
 		return
@@ -74,6 +76,7 @@ func (x *Exchange) recordCheck(took time.Duration) {
 		at:          x.server.Now(),
 		took:        took,
 		isSlow:      isSlow,
+		phases:      phasesForAPI(ifSlow),
 		clientID:    x.server.askingClient(x.Route, x.Caller, query, header.Peek("X-Required-Application")),
 		caller:      x.Caller,
 		requestID:   []byte(x.id),
@@ -114,7 +117,8 @@ func (s *Server) recordCheck(c *finishedCheck) {
 		check.RequestID = cmp.Or(idAt(requestIDs, position), string(c.requestID))
 		check.TraceID = cmp.Or(idAt(traceIDs, position), string(traceID(c.traceparent)))
 		check.Time = c.at.Std()
-		check.DurationMs = float64(c.took.Microseconds()) / 1000
+		check.DurationMs = milliseconds(c.took)
+		check.Phases = c.phases
 		check.Endpoint = c.route.Path
 		check.ClientID = c.clientID
 		if c.route.Path == VerifyPath && c.caller.Claims != nil {

@@ -40,7 +40,7 @@ func (x *Exchange) awaitReadable() error {
 		wanted.Level = lease.Local
 	}
 
-	reading, err := x.server.State.AwaitReadable(x.server.life, wanted)
+	reading, err := x.server.State.AwaitReadable(x.Context(), wanted)
 	if err != nil && alone {
 		x.Now = x.server.Now()
 		return nil
@@ -69,7 +69,7 @@ func (x *Exchange) awaitLatest() error {
 		return nil
 	}
 
-	reading, err := x.server.State.AwaitLatest(x.server.life)
+	reading, err := x.server.State.AwaitLatest(x.Context())
 	if err != nil {
 		return err
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
+	"github.com/keystone-auth/keystone/internal/run/phase"
 	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
@@ -43,6 +44,7 @@ type Exchange struct {
 
 	receipts  *fsm.Receipts  // of revocations; nil unless Route.Revokes
 	diagnosis *iam.Diagnosis // created on first use
+	phases    *phase.Record  // see Context
 
 	// These fields are for the record of token checks; see checkrecord.go.
 	failure   error
@@ -78,6 +80,7 @@ func (s *Server) newExchange(ctx *fasthttp.RequestCtx, rt *Route) *Exchange {
 	x := exchanges.Get().(*Exchange)
 	x.server, x.HTTP, x.Route, x.start = s, ctx, rt, time.Now()
 	x.Now = iam.TimeOf(x.start)
+	x.phases = s.emptyRecords.Get().(*phase.Record)
 	x.Operator = ctx.UserValue(operatorMark{}) != nil
 	if rt.Revokes {
 		x.receipts = new(fsm.Receipts)
@@ -132,9 +135,8 @@ func (s *Server) serve(rt *Route, h handler) fasthttp.RequestHandler {
 		x.setIndexHeader()
 		status, took := ctx.Response.StatusCode(), time.Since(x.start)
 		m.observe(status, took)
-		x.log(status, took)
 		x.countCheck()
-		x.recordCheck(took)
+		x.report(status, took)
 	}
 }
 
@@ -189,7 +191,7 @@ func (x *Exchange) refuse(err error) {
 // awaitServing returns when this node may answer the request.
 func (x *Exchange) awaitServing() error {
 	if x.worksWithAnyClock() && x.ClockIsWrong() {
-		err := x.server.State.CatchUp(x.server.life)
+		err := x.server.State.CatchUp(x.Context())
 		x.Now, x.caughtUp = x.server.Now(), err == nil
 		return err
 	}
@@ -252,8 +254,8 @@ func (s *Server) mayServe(rt *Route) error {
 	return iam.Unavailable(time.Second, "This node is starting and has not caught up with the cluster yet. Try again in a moment.")
 }
 
-// Context ends when the server is shut down, after its last request.
-func (x *Exchange) Context() context.Context { return x.server.life }
+// Context ends when the server is shut down, after its last request. It records the request's phases.
+func (x *Exchange) Context() context.Context { return x.phases }
 
 // Leaving tells whether this node is stopping.
 func (x *Exchange) Leaving() bool { return x.server.leaving.Load() }
@@ -265,9 +267,12 @@ func (s *Server) current() bool { return s.Cluster.Current() }
 
 // log writes the request's log line. The line never contains the query, the body, or any header except the request ID
 // and the trace ID.
-func (x *Exchange) log(status int, took time.Duration) {
+func (x *Exchange) log(status int, took time.Duration, ifSlow phase.Totals) {
+	hasWaited := ifSlow != (phase.Totals{})
+	isNotable := x.failed() || (hasWaited && !x.Route.checksTokens() && !x.Route.Held) // checks have their own record
+
 	level := slog.LevelInfo
-	if x.Route.LogDebug && !x.failed() {
+	if x.Route.LogDebug && !isNotable {
 		level = slog.LevelDebug
 	}
 	if x.code == iam.InternalError {
@@ -297,6 +302,10 @@ func (x *Exchange) log(status int, took time.Duration) {
 
 	if x.nextStatus != 0 {
 		line.AddAttrs(slog.Int("outcome", x.nextStatus))
+	}
+
+	if hasWaited {
+		line.AddAttrs(phasesForLog(ifSlow))
 	}
 
 	x.logDiagnosis(&line)

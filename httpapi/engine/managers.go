@@ -35,7 +35,7 @@ func (x *Exchange) callsAsManager() (bool, error) {
 		return false, nil
 	}
 
-	ctx, cancel := context.WithTimeout(x.server.life, RequestTimeout)
+	ctx, cancel := context.WithTimeout(x.Context(), RequestTimeout)
 	defer cancel()
 
 	agent, manages, err := state.Find(ctx, x.server.State, func(r *store.Reader) (iam.Agent, bool) {

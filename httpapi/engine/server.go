@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,9 +22,11 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/lease"
 	"github.com/keystone-auth/keystone/internal/ops/refusals"
+	"github.com/keystone-auth/keystone/internal/ops/tracing"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
+	"github.com/keystone-auth/keystone/internal/run/phase"
 	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/state/audit"
@@ -42,6 +45,7 @@ type Config struct {
 	Audit   *audit.Log // nil: refusals are not recorded
 	// Refusals keeps the token checks that were refused or slow.
 	Refusals *refusals.Record
+	Tracer   *tracing.Tracer      // nil: no traces
 	Limiter  *quorum.Limiter      // nil: no limits
 	Limits   func() ratelimit.Set // returns the current limits
 	// TrustedProxies are the only peers whose forwarding headers are used. If this list or one of the next two is nil, the
@@ -120,6 +124,7 @@ type Server struct {
 	pagePaths     []string
 	reconnects    *reconnectWatch
 	checkMetrics  *checkMetrics
+	emptyRecords  sync.Pool // of *phase.Record; see Exchange.report
 }
 
 // New creates a server for the routes. It does not start serving.
@@ -128,6 +133,7 @@ func New(c Config, routes []Route) *Server {
 	s.bodies.most = cmp.Or(c.BodyMemory, defaultBodyMemory)
 	fasthttp.SetBodySizePoolLimit(maxReusedBuffer, maxReusedBuffer) // or each connection keeps its largest response buffer
 	s.life, s.end = context.WithCancel(context.Background())
+	s.emptyRecords.New = func() any { return &phase.Record{Context: s.life} }
 	s.metrics = newMetrics(c)
 	s.checkMetrics = newCheckMetrics(c.Registry)
 	s.reconnects = newReconnectWatch(c.Registry)

@@ -172,7 +172,12 @@ func (c *shortConn) answer(head *plainHead, body []byte) (answered bool, err err
 	if len(p.inactive) > 0 || took >= SlowCheck {
 		c.recordCheck(head, p, took)
 	}
-	return true, c.send(p.wire, start)
+
+	err = c.send(p.wire, start)
+	if s.Tracer.IsOn() {
+		c.trace(head, p, start, took)
+	}
+	return true, err
 }
 
 func (p *Plain) setRequest(head *plainHead, body []byte) {

@@ -8,10 +8,20 @@ func callersRequestID(given, traceparent []byte) []byte {
 	return traceID(traceparent)
 }
 
+// validTraceparent returns the header without the fields of later versions, or nil if it is not valid.
+func validTraceparent(header []byte) []byte {
+	if traceID(header) == nil {
+		return nil
+	}
+	return header[:traceparentLength]
+}
+
+const traceparentLength = 55
+
 // traceID returns the trace ID of a W3C traceparent header, or nil if the header is not valid. The header has the form
 // VERSION-TRACE-PARENT-FLAGS, and versions after 00 may append fields.
 func traceID(header []byte) []byte {
-	const length = 55
+	const length = traceparentLength
 	if len(header) < length || header[2] != '-' || header[35] != '-' || header[52] != '-' {
 		return nil
 	}

@@ -128,7 +128,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"ClientSpec.kind":    leftOut{},
 	"RecordedCheck.node": "n1", "RecordedCheck.request_id": "7f3c9a1e5b2d4c68", "RecordedCheck.trace_id": leftOut{}, "RecordedCheck.endpoint": "/oauth2/introspect",
 	"RecordedCheck.subject": engine.SampleID, "RecordedCheck.duration_ms": 0.2, "RecordedCheck.reason": "revoked", "RecordedCheck.explanation": "The token was revoked.",
-	"RecordedCheck.remedy": "Get a new token.", "RefusalCount.reason": "revoked", "TokenRefusals.silent_nodes": []string{},
+	"RecordedCheck.phases": leftOut{}, "RecordedCheck.remedy": "Get a new token.", "RefusalCount.reason": "revoked", "TokenRefusals.silent_nodes": []string{},
 	"AuditEvent.site": leftOut{}, "site_break": leftOut{},
 	"protocol": leftOut{}, "ClientOptions.passwords": leftOut{}, "ClientDetails.passwords": leftOut{}, "ClientOptions.radius": leftOut{}, "ClientDetails.radius": leftOut{}, "DevicePassword.password": "ks-abcd-efgh-jkmn-pqrs-tuvw",
 	"linux": leftOut{}, "sudo_group": leftOut{},

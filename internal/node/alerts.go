@@ -55,6 +55,7 @@ func (s *selfCheck) start(ctx context.Context) (end func()) {
 	cluster.Offer(s.node.cluster, reconnectsPath, s.node.ownReconnectingCallers)
 	cluster.Offer(s.node.cluster, diagnosticsPath, s.ownDiagnostics)
 	cluster.Offer(s.node.cluster, metricsAccessPath, s.node.ownMetricsAccess)
+	cluster.Offer(s.node.cluster, traceProblemsPath, s.node.ownTraceProblem)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan struct{})
 	go func() {

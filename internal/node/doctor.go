@@ -34,6 +34,7 @@ func (n *Node) localFacts() doctor.Local {
 	facts.Trial = n.isTrial()
 	facts.Hashing = n.hashingConditions
 	facts.MetricsAccess = n.metricsAccess
+	facts.TraceProblems = n.traceProblems
 	facts.TryPublicURL = n.tryPublicURL
 	facts.OnlyNodeAt = func(publicURL string, nodes []api.Node) string {
 		return OnlyNodeAt(context.Background(), publicURL, nodes, c.Name)

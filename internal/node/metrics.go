@@ -30,9 +30,13 @@ func (n *Node) registry() *prometheus.Registry {
 	r.MustRegister(n.deliveryMetrics()...)
 	r.MustRegister(n.compactionMetrics()...)
 	r.MustRegister(n.memoryMetrics()...)
+	r.MustRegister(n.traceMetrics()...)
 	r.MustRegister(n.continuousBackupMetrics()...)
 	return r
 }
+
+// DescribeMetrics sends the description of each metric, also of those that have no series yet.
+func (n *Node) DescribeMetrics(to chan<- *prometheus.Desc) { n.server.Registry.Describe(to) }
 
 // memoryMetrics let the load test calculate how much memory this node would need.
 func (n *Node) memoryMetrics() []prometheus.Collector {

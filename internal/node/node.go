@@ -32,6 +32,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/continuous"
 	"github.com/keystone-auth/keystone/internal/ops/continuous/unsent"
 	"github.com/keystone-auth/keystone/internal/ops/support"
+	"github.com/keystone-auth/keystone/internal/ops/tracing"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 	"github.com/keystone-auth/keystone/internal/wire/radius"
@@ -152,6 +153,8 @@ type Config struct {
 
 	Version string
 	Logger  *slog.Logger
+	// Tracer exports traces, and outlives the restarts of a node within its process. It may be nil.
+	Tracer *tracing.Tracer
 	// DroppedLogLines returns how many lines Logger has lost. It may be nil.
 	DroppedLogLines func() uint64
 	// RecentLog and ShownSettings are for support bundles. Both may be nil.
@@ -248,6 +251,8 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err := n.config.mayBegin(); err != nil {
 		return err
 	}
+
+	raftCollectors() // before Raft starts, because a lone node is elected at once
 
 	// Take the folder's lock and the ports first. No state is touched until they are known to be ours.
 	if n.folder, err = openFolder(n.config.DataDir); err != nil {

@@ -54,7 +54,10 @@ func newFenceHistogram() prometheus.Histogram {
 func (p *proposals) Propose(ctx context.Context, origin fsm.Origin, cmd fsm.Command) (fsm.Result, error) {
 	start := time.Now()
 	result, err := p.to.Propose(ctx, origin, cmd)
-	p.outcomes[outcomeOf(err)].Observe(time.Since(start).Seconds())
+	took := time.Since(start)
+
+	p.outcomes[outcomeOf(err)].Observe(took.Seconds())
+	addProposalPhases(ctx, start, took, result.Receipt)
 	return result, err
 }
 

@@ -38,7 +38,7 @@ func (s *Services) connect(log Log, peers quorum.Config) httpapi.Config {
 	replica := &state.State{
 		Store:    s.store,
 		Proposer: s.proposals,
-		CatchUp:  state.SkipRepeats(log.ReadIndex),
+		CatchUp:  state.SkipRepeats(s.catchUp),
 		Lease:    log.Read,
 		Applied:  log.Applied,
 	}
@@ -133,7 +133,7 @@ func (s *Services) newTokens() *oauth.Service {
 		Web:             s.secrets.web,
 		RSAKeys:         s.config.RSAKeys,
 		SharedKey:       s.config.SharedKey,
-		AwaitRevocation: s.log.AwaitRevocation,
+		AwaitRevocation: s.awaitRevocation,
 		Outbound:        s.web,
 		Strangers:       s.strangers,
 		ClientRoots:     s.config.MTLSRoots,
@@ -185,7 +185,7 @@ func (s *Services) newResources(signIn *signin.Service) *resource.Service {
 		},
 		KeepKeyFor:         s.tokens.KeepKeyFor,
 		UseSharedKey:       s.tokens.UseSharedKey,
-		AwaitRevocation:    s.log.AwaitRevocation,
+		AwaitRevocation:    s.awaitRevocation,
 		ServiceMetadataURL: signIn.ServiceMetadataURL,
 	}
 }
@@ -207,6 +207,7 @@ func (s *Services) apiConfig(site *hosted.Site) httpapi.Config {
 			BodyMemory:     c.BodyMemory,
 			Now:            s.log.Now,
 			Logger:         c.Logger,
+			Tracer:         c.Tracer,
 			Leased:         s.log.Leased,
 			PendingSites:   s.center.Pending,
 		},

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/phase"
 	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
@@ -236,6 +237,8 @@ func (h *Hasher) run(ctx context.Context, job stored, password string) ([]byte, 
 	if err != nil {
 		return nil, h.CountRefusal(err)
 	}
+	defer phase.Begin(ctx, phase.Hash).End()
+
 	began := time.Now()
 	done := make(chan derived, 1)
 	go func() { // ends with the hash
@@ -257,6 +260,8 @@ func (h *Hasher) run(ctx context.Context, job stored, password string) ([]byte, 
 
 // awaitTurn waits for a worker, and for the memory that the hash needs.
 func (h *Hasher) awaitTurn(ctx context.Context, job stored) (release func(), err error) {
+	defer phase.Begin(ctx, phase.HashWait).End()
+
 	kib := int64(job.memoryKiB) + processKiB
 	leaveHeavy := func() {}
 	if job.memoryKiB/2 > h.params.MemoryKiB {

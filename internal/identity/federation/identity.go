@@ -14,6 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/phase"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -123,6 +124,12 @@ func (t *truth) isNo() bool  { return t != nil && !bool(*t) }
 // skew is by how much the clock of a provider may be behind.
 const skew = 2 * time.Minute
 
+// verify checks an ID token. That is a phase of its own, because go-oidc fetches the provider's keys without ctx.
+func (e *endpoints) verify(ctx context.Context, raw string, checks *oidc.Config) (*oidc.IDToken, error) {
+	defer phase.Begin(ctx, phase.Provider).End()
+	return e.provider.Verifier(checks).Verify(ctx, raw)
+}
+
 // readIDToken verifies an ID token (OpenID Connect Core §3.1.3.7), and returns the identity in it.
 func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider, t Trip, token *oauth2.Token, appleUser string) (Identity, error) {
 	raw, _ := token.Extra("id_token").(string)
@@ -132,11 +139,11 @@ func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider,
 
 	_, shared := iam.MicrosoftTenant(p.Issuer)
 	verifyAt := func(at time.Time) (*oidc.IDToken, error) {
-		return e.provider.Verifier(&oidc.Config{
+		return e.verify(ctx, raw, &oidc.Config{
 			ClientID:        p.ClientID,
 			SkipIssuerCheck: shared,
 			Now:             func() time.Time { return at },
-		}).Verify(ctx, raw)
+		})
 	}
 
 	id, err := verifyAt(s.Now().Std())

@@ -13,6 +13,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/phase"
 	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
@@ -39,6 +40,8 @@ func (s *Service) askDirectory(ctx context.Context, p iam.Provider, patience tim
 
 // askDirectoryForCaller is askDirectory for a question that is dropped if the caller leaves while it waits.
 func (s *Service) askDirectoryForCaller(ctx context.Context, p iam.Provider, patience time.Duration, ask func(*directory) error) error {
+	defer phase.Begin(ctx, phase.Provider).End()
+
 	d, leave, err := s.admitToDirectories(ctx, p)
 	if err != nil {
 		return err

@@ -35,7 +35,7 @@ func (s *Service) readRefreshed(
 	// The token has no nonce, and the provider has only just sent it.
 	_, shared := iam.MicrosoftTenant(p.Issuer)
 	checks := &oidc.Config{ClientID: p.ClientID, SkipIssuerCheck: shared, SkipExpiryCheck: true}
-	id, err := e.provider.Verifier(checks).Verify(ctx, raw)
+	id, err := e.verify(ctx, raw, checks)
 	if err != nil {
 		return Recheck{Problem: explainToken(err)}
 	}

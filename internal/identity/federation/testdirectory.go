@@ -10,10 +10,13 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/phase"
 )
 
 // testDirectory tries each server, and asks the first that works for the groups and the person.
 func (s *Service) testDirectory(ctx context.Context, r *Report, p iam.Provider, name string) {
+	defer phase.Begin(ctx, phase.Provider).End()
+
 	d, leave, err := s.admitToDirectories(ctx, p)
 	if err != nil {
 		r.Add("search account", "", err)

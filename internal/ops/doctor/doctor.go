@@ -84,6 +84,8 @@ type Local struct {
 	TryPublicURL func(publicURL, shared string) error
 	// MetricsAccess asks all nodes, and may be nil.
 	MetricsAccess func() []MetricsAccess
+	// TraceProblems asks all nodes why they can't export traces, and may be nil.
+	TraceProblems func() []string
 	// OnlyNodeAt returns a node's name if the public URL leads only to that node's machine, and "" otherwise. It may be
 	// nil.
 	OnlyNodeAt func(publicURL string, nodes []api.Node) string
@@ -158,6 +160,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkCutHeaders()
 	e.checkMailServer()
 	e.checkMetricsAccess()
+	e.checkTraces()
 	e.checkListeners(len(d.View.RADIUSClients()) > 0)
 	kept := e.askSafekeeping()
 	kept.Failures = append(kept.Failures, e.checkContinuousBackup()...)

@@ -176,6 +176,9 @@ func TestEachFinding(t *testing.T) {
 	}{
 		{"", func(*patient) {}},
 		{"no_leader", func(p *patient) { p.cluster.Stale = true }},
+		{"traces_not_exported b: refused", func(p *patient) {
+			p.local.TraceProblems = func() []string { return []string{"b: refused"} }
+		}},
 		{"read_only", func(p *patient) { p.cluster.ReadOnly = true }},
 		{"mixed_versions", func(p *patient) { p.cluster.Mixed = true }},
 		{"upgrade_held b", func(p *patient) {

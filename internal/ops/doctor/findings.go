@@ -192,7 +192,7 @@ var warningTexts = []text{
 	reservedNameText, logoutFailingText, logoutMissedText,
 	hashingSlowText, hashingOverloadedText,
 	defaultAccountText,
-	metricsPublicText,
+	metricsPublicText, tracesNotExportedText,
 	storedWorkloadKeysText,
 	directoryUnreachableText,
 	directoryPeopleMissingText,

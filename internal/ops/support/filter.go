@@ -36,7 +36,7 @@ var (
 	}
 	findingFields = fields{safe: "code severity manual", prose: "summary remedy", personal: "command subjects"}
 	logFields     = fields{
-		safe:     "time level node member part version signal endpoint code cause protocol advertise http cluster",
+		safe:     "time level node member part version signal endpoint code cause protocol advertise http cluster phases",
 		prose:    "msg error detail reason",
 		personal: "user user_id client client_id provider stream ip address peer proxy server device station to from name names file folder data kept request_id stack",
 	}

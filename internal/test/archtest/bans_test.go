@@ -55,6 +55,17 @@ var bans = []ban{
 	},
 	{
 		packages: []string{anything},
+		but:      []string{"cmd/keystone/internal/otlp"},
+		paths:    []string{"go.opentelemetry.io"},
+		why:      "what a span may tell is decided in one place",
+	},
+	{
+		packages: []string{"cmd/keystone/internal"},
+		paths:    []string{module + "cmd/keystone/internal/otlp"},
+		why:      "it is slow to compile and link, so only package main may import it",
+	},
+	{
+		packages: []string{anything},
 		but:      []string{"internal/test"},
 		paths:    []string{"testing", module + "internal/test"},
 		why:      "test code stays in tests",

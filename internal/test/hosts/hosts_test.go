@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -121,6 +122,7 @@ func (s *site) shell(i int, line string) string {
 func (s *site) environment(more ...string) []string {
 	return append(os.Environ(), append([]string{
 		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "GORACE=atexit_sleep_ms=0", "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1",
+		"OTEL_TRACES_EXPORTER=otlp", "OTEL_SERVICE_NAME=inherited", // without an endpoint, these must have no effect
 	}, more...)...)
 }
 
@@ -224,12 +226,49 @@ func (s *site) expected(p hosts.Packet) bool {
 func TestThreeHosts(t *testing.T) {
 	s := newSite(t)
 	watch := s.Watch("n")
+	exports := s.listenForTraces()
 	s.begin()
 	token := s.use()
 	s.drill()
 	s.alone(watch)
+	s.tracesNeedAnEndpoint(exports)
 	s.move()
 	s.cut(token)
+}
+
+// defaultCollector is where OpenTelemetry's SDK sends traces if it has no endpoint. The watch does not see loopback addresses.
+const defaultCollector = "127.0.0.1:4318"
+
+// listenForTraces counts the connections to the defaultCollector of the third host.
+func (s *site) listenForTraces() *atomic.Int64 {
+	l, err := s.Listen(3, defaultCollector)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { l.Close() })
+
+	connections := new(atomic.Int64)
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			connections.Add(1)
+			conn.Close()
+		}
+	}()
+	return connections
+}
+
+// tracesNeedAnEndpoint proves that the node has exported nothing so far, and then that an export would have been seen.
+func (s *site) tracesNeedAnEndpoint(exports *atomic.Int64) {
+	if exports.Load() > 0 {
+		s.t.Error("a node without an endpoint has connected to a collector")
+	}
+
+	s.stop(3)
+	s.serve(3, "OTEL_EXPORTER_OTLP_ENDPOINT=http://"+defaultCollector)
+	testwait.Until(s.t, "a node with an endpoint exports nothing", func() bool {
+		_, _ = s.api(3).Introspect(s.t.Context(), "any") // a refused request is traced too
+		return exports.Load() > 0
+	})
 }
 
 // begin is docs/start/install.md, Without systemd.

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/keystone-auth/keystone/internal/run/phase"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
 )
 
@@ -200,15 +201,31 @@ type bounded struct{ client *Client }
 func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set("User-Agent", "Keystone")
+	waiting := phase.Begin(r.Context(), phase.Provider)
 	answer, err := b.client.transportFor(r.URL).RoundTrip(r)
-	if err == nil && answer.StatusCode == http.StatusProxyAuthRequired && r.URL.Scheme == "http" {
+	if err != nil {
+		waiting.End()
+		return nil, err
+	}
+
+	answer.Body = timedBody{http.MaxBytesReader(nil, answer.Body, maxAnswer), sync.OnceFunc(waiting.End)}
+	if answer.StatusCode == http.StatusProxyAuthRequired && r.URL.Scheme == "http" {
 		_ = answer.Body.Close()
 		return nil, errors.New("the proxy requires a valid username and password (status 407): check them in HTTP_PROXY")
 	}
-	if err == nil {
-		answer.Body = http.MaxBytesReader(nil, answer.Body, maxAnswer)
-	}
-	return answer, err
+	return answer, nil
+}
+
+// timedBody ends the phase of a request when it is closed, because a server may be slow after its headers too.
+type timedBody struct {
+	io.ReadCloser
+	end func()
+}
+
+// Close implements io.Closer.
+func (b timedBody) Close() error {
+	defer b.end()
+	return b.ReadCloser.Close()
 }
 
 // Explain turns a request's error into one sentence that says why the host did not answer, without the URL's path. It

@@ -75,7 +75,9 @@ func showRefusals(cmd *cobra.Command, q api.RefusalQuery, show func(*cobra.Comma
 
 var errNoRecord = errors.New("no refused or slow check with this ID was found. " +
 	"Keystone may have accepted the token, and the service has refused the request itself. " +
-	"Or the service did not pass the ID on, or the node has restarted or dropped the check since")
+	"Or the service did not pass the ID on, or the node has restarted or dropped the check since. " +
+	"If the request was no token check, search the nodes' logs for the ID. " +
+	"For a sign-in, also run: keystone audit sign-ins --request ID")
 
 func printRefusals(cmd *cobra.Command, found api.TokenRefusals) {
 	out := cmd.OutOrStdout()
@@ -100,6 +102,23 @@ func printRefusals(cmd *cobra.Command, found api.TokenRefusals) {
 
 func durationOf(c api.RecordedCheck) string { return fmt.Sprintf("%.1f ms", c.DurationMs) }
 
+func phasesOf(p api.Phases) string {
+	var waits []string
+	add := func(name string, ms float64) {
+		if ms > 0 {
+			waits = append(waits, fmt.Sprintf("%s %.1f ms", name, ms))
+		}
+	}
+
+	add("lease", p.LeaseMs)
+	add("hash_wait", p.HashWaitMs)
+	add("hash", p.HashMs)
+	add("provider", p.ProviderMs)
+	add("commit", p.CommitMs)
+	add("fence", p.FenceMs)
+	return strings.Join(waits, ", ")
+}
+
 // printChecksOfRequest shows the oldest first. A request has several if it was retried, or checked by several services.
 func printChecksOfRequest(cmd *cobra.Command, found api.TokenRefusals) {
 	for i, c := range slices.Backward(found.Checks) {
@@ -111,6 +130,7 @@ func printChecksOfRequest(cmd *cobra.Command, found api.TokenRefusals) {
 			{"subject", printable(c.Subject)},
 			{"time", cli.UTC(c.Time)},
 			{"took", durationOf(c)},
+			{"waited for", phasesOf(c.Phases)},
 			{"node", c.Node},
 			{"endpoint", c.Endpoint},
 			{"request ID", c.RequestID},

@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/ops/tracing"
 	clusterwide "github.com/keystone-auth/keystone/internal/state/settings"
 )
 
@@ -39,6 +40,7 @@ type Config struct {
 	backupFor   []string    // recipients of scheduled backups
 	DatabaseURL secret.Text // for import and export; a node does not use it
 	Mail        mailConfig
+	Traces      tracing.Settings
 
 	NodesOnMachine uint64 // how many nodes share this machine's memory
 
@@ -87,6 +89,7 @@ func Problems(environ []string) []error { return resolve(new(pflag.FlagSet), env
 func resolve(flags *pflag.FlagSet, environ []string) resolution {
 	from, problems := OpenSources(flags, environ)
 	r := resolution{problems: problems}
+	r.config.Traces = from.traceSettings()
 	bad := map[string]bool{}
 	for _, s := range Settings {
 		v, err := from.Find(s)
@@ -96,7 +99,7 @@ func resolve(flags *pflag.FlagSet, environ []string) resolution {
 			}
 		}
 
-		if err != nil {
+		if err != nil && !IsForTraces(s.Env) {
 			bad[s.Env] = true
 			r.problems = append(r.problems, err)
 		}

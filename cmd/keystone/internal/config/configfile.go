@@ -22,7 +22,8 @@ type configFile map[string]entry
 // entry is one setting in the file. Text is its value, and name identifies it in error messages.
 type entry struct {
 	Text, name    string
-	looksExpanded bool // in a .env file, it has $NAME, which stays as it is
+	looksExpanded bool  // in a .env file, it has $NAME, which stays as it is
+	unreadable    error // only for OpenTelemetry's variables, which never stop a node
 }
 
 // largestConfig limits how much is read, in case the path names the wrong file.

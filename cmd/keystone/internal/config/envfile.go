@@ -58,7 +58,9 @@ func parseEnvFile(path, text string) (file configFile, problems []error) {
 			return file, append(problems, fmt.Errorf("%s %w", name, err))
 		case !known(variable) && strings.HasPrefix(variable, "KEYSTONE_"):
 			problems = append(problems, fmt.Errorf("%s is not a setting: %s", name, suggestion(variable)))
-		case !isSetting(variable) || variable == FileVariable:
+		case IsForTraces(variable) && err != nil:
+			file[strings.ToLower(variable)] = entry{Text: value, name: name, unreadable: fmt.Errorf("%s %w", name, err)}
+		case (!isSetting(variable) && !IsForTraces(variable)) || variable == FileVariable:
 		case err != nil:
 			problems = append(problems, fmt.Errorf("%s %w", name, err))
 		case value == "":

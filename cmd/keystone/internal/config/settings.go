@@ -141,7 +141,7 @@ var Settings = []Setting{
 		Set:  text(func(c *Config) *string { return &c.LogFormat }, regexp.MustCompile(`^(json|text|auto)$`)),
 	},
 	debugRow(),
-	metricsToken(),
+	metricsToken(), traceEndpoint(), traceHeaders(),
 	leaseLength(),
 	leaseMargin(),
 	staleReads(),

@@ -130,6 +130,8 @@ var samples = map[string]struct{ good, bad []string }{
 	"LOG_FORMAT":                      {[]string{"json", "text", "auto"}, []string{"xml", "JSON"}},
 	"DEBUG":                           {[]string{"true", "False", "0"}, []string{"yes", "release"}},
 	"KEYSTONE_METRICS_TOKEN":          {[]string{"0123456789abcdef"}, []string{"hunter2", "hunter2 hunter2 hunter2", "hunter2-hunter2-ü"}},
+	"OTEL_EXPORTER_OTLP_ENDPOINT":     {[]string{"http://localhost:4318", "no URL"}, nil},
+	"OTEL_EXPORTER_OTLP_HEADERS":      {[]string{"a=b", "no header"}, nil},
 	"KEYSTONE_INACTIVE_DAYS":          {[]string{"0", "90", "3650"}, []string{"", "-1", "3651", "90d"}},
 	"KEYSTONE_SESSION_LIMIT":          {[]string{"0", "1", "20"}, []string{"", "-1", "21"}},
 	"KEYSTONE_SIGN_IN_NOTICE":         {[]string{"", "For authorized use only."}, []string{"\x1b[2J", strings.Repeat("x", 4001)}},

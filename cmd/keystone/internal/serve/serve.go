@@ -24,11 +24,12 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/alerts"
+	"github.com/keystone-auth/keystone/internal/ops/tracing"
 	"github.com/keystone-auth/keystone/internal/run/logqueue"
 )
 
-// Command is keystone serve.
-func Command() *cobra.Command {
+// Command is keystone serve. It calls connect only if the node has an endpoint for traces.
+func Command(connect tracing.Connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "serve",
 		Short:      "Run a node",
@@ -69,13 +70,13 @@ To create the first administrator, run keystone admin create.`,
 			c.Node.Settings.Registration = iam.RegistrationOpen // for trying the API
 		}
 		c.Node.ExamineEvery = alerts.Every
-		return RunNode(cmd, c)
+		return RunNode(cmd, c, connect)
 	}
 	return cmd
 }
 
 // RunNode runs a node until a signal comes. A second signal ends the process at once.
-func RunNode(cmd *cobra.Command, c config.Config) error {
+func RunNode(cmd *cobra.Command, c config.Config, connect tracing.Connect) error {
 	ctx := cmd.Context()
 	c.Node.Version = cmd.Root().Version
 	c.Node.KitSettings = setup.KitSettings(cmd.Flags(), c)
@@ -93,6 +94,12 @@ func RunNode(cmd *cobra.Command, c config.Config) error {
 		log.Warn(line)
 	}
 	c.Node.Logger = log
+
+	c.Traces.Node = c.Node.Name
+	c.Traces.Version = c.Node.Version
+	c.Node.Tracer = tracing.Start(c.Traces, connect, log)
+	defer c.Node.Tracer.Close()
+
 	c.Node.SharedAddress = func() *api.SharedAddress { return machine.SharedAddressStatus(c.File) }
 	c.Node.Hasher.Program = hashProgram
 	room := config.MemoryOf(c.Memory, "/").SharedBy(c.NodesOnMachine)
