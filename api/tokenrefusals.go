@@ -30,7 +30,7 @@ type RecordedCheck struct {
 	// The ID of the token's user, or the client_id of its service. Absent unless the token is genuine.
 	Subject    string  `json:"subject,omitzero"`
 	DurationMs float64 `json:"duration_ms"` // How long the node took, in milliseconds.
-	// What a slow check waited for. Absent if the node was only busy.
+	// What a slow check waited for. Absent if no wait was measured.
 	Phases Phases `json:"phases,omitzero"`
 	// A code such as `expired`, `revoked` or `wrong_audience`. It is `slow` if the token was accepted. It begins with
 	// `caller_` if the credentials of the service that asked were refused.

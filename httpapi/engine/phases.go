@@ -46,7 +46,8 @@ func (x *Exchange) trace(status int, took time.Duration, isSlow bool, phases []p
 		return
 	}
 
-	client := x.server.askingClient(x.Route, x.Caller, x.HTTP.QueryArgs(), x.HTTP.Request.Header.Peek("X-Required-Application"))
+	required := x.HTTP.Request.Header.Peek("X-Required-Application")
+	client := x.server.askingClient(x.Route, x.Caller, x.HTTP.QueryArgs(), required)
 	x.server.Tracer.Add(tracing.Request{
 		Traceparent: string(parent),
 		RequestID:   x.id,

@@ -1412,7 +1412,7 @@ var apiDoc = map[string]string{
 	"RecordedCheck.endpoint":                             "The path at Keystone that was called.",
 	"RecordedCheck.explanation":                          "A sentence that explains the reason.",
 	"RecordedCheck.node":                                 "The node that answered.",
-	"RecordedCheck.phases":                               "What a slow check waited for. Absent if the node was only busy.",
+	"RecordedCheck.phases":                               "What a slow check waited for. Absent if no wait was measured.",
 	"RecordedCheck.reason":                               "A code such as `expired`, `revoked` or `wrong_audience`. It is `slow` if the token was accepted. It begins with `caller_` if the credentials of the service that asked were refused.",
 	"RecordedCheck.remedy":                               "How to solve the problem.",
 	"RecordedCheck.request_id":                           "From the header `X-Request-ID`, or else the ID in Keystone's response.",

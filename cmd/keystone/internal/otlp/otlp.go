@@ -110,8 +110,8 @@ func readingVariables(variables map[string]string, build func() error) error {
 	}
 
 	var complaint error
-	const warnings = 1 // the SDK's level for them
-	otel.SetLogger(funcr.New(func(_, line string) { complaint = errors.New(line) }, funcr.Options{Verbosity: warnings}))
+	withWarnings := funcr.Options{Verbosity: 1}
+	otel.SetLogger(funcr.New(func(_, line string) { complaint = errors.New(line) }, withWarnings))
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { complaint = err }))
 	defer otel.SetLogger(logr.Discard())
 	defer otel.SetErrorHandler(otel.ErrorHandlerFunc(func(error) {}))
