@@ -49,10 +49,11 @@ type backlog struct {
 // releases before command version 4 cannot read. Readers see no difference.
 func (tx *Tx) InBulk() { tx.layers[0].bulk = true }
 
-// expectMore runs at the end of a bulk transaction, and prepares for the next ones.
-func (tx *Tx) expectMore(pack int) {
+// expectMore runs at the end of a bulk transaction, and prepares for the next ones. Only a transaction that has added
+// users builds the filter of names: a slow sync of existing users would build it again after each flush, and gain nothing.
+func (tx *Tx) expectMore(pack int, addedUsers bool) {
 	tx.layers[0].pack(pack)
-	if tx.names == nil && tx.Meta.Rows[users.bucket] <= filterUsers {
+	if addedUsers && tx.names == nil && tx.Meta.Rows[users.bucket] <= filterUsers {
 		tx.names = newNameFilter(&tx.stack)
 	}
 }

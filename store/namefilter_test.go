@@ -80,3 +80,20 @@ func TestNameFilterEndsWithItsState(t *testing.T) {
 		}
 	}
 }
+
+func TestBulkThatAddsNobodyBuildsNoNameFilter(t *testing.T) {
+	s := open(t)
+	update(t, s, func(tx *Tx) { tx.PutUser(user(1, "ada")) })
+	s.flushing.Lock() // so that a filter would stay
+	defer s.flushing.Unlock()
+
+	update(t, s, func(tx *Tx) {
+		tx.InBulk()
+		tx.PutUser(user(1, "lovelace"))
+	})
+
+	if hasNameFilter(s) {
+		t.Error("changing a user has built the filter")
+	}
+	mustFind(t, s, "lovelace")
+}

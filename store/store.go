@@ -317,11 +317,12 @@ func (s *Store) Update(fn func(*Tx) error) ([]Change, error) {
 			tx.capture = &capture{before: tx.Meta.Mark()}
 		}
 
+		usersBefore := tx.Meta.Rows[users.bucket]
 		if err := fn(tx); err != nil {
 			return err
 		}
 		if tx.layers[0].bulk {
-			tx.expectMore(s.backlogLimits.pack)
+			tx.expectMore(s.backlogLimits.pack, tx.Meta.Rows[users.bucket] > usersBefore)
 		}
 		tx.Meta.Hash = tx.hash
 		return tx.bucket(metaBucket).put(metaKey, Encode(tx.Meta))
