@@ -270,7 +270,9 @@ func (x *Exchange) admitRefresh(r *oauth.Request) error {
 			return err
 		}
 	}
-	return x.admit(caller, requests)
+
+	// The log counts the rotations exactly. This count only keeps a loop from filling the log, so each node has its own.
+	return x.applyAdmission(s.Limiter.AdmitHere(caller, requests))
 }
 
 // admitWithoutSession counts a refresh by address. The default limit spares whatever looks like a token, ours or the previous system's:
@@ -310,7 +312,7 @@ func (x *Exchange) limitRotations(r *oauth.Request, session iam.Session, limit r
 	return func() quorum.Admission { return describe(session.RecentRotations) }
 }
 
-// requestsPerRefresh is how many requests a session may make for each rotation that it is allowed.
+// requestsPerRefresh is how many requests a session may send to one node for each rotation that it is allowed.
 const requestsPerRefresh = 10
 
 // AdmitIntrospection applies the client's own rate limits, if it has any.

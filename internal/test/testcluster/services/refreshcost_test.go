@@ -10,7 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
-func TestRefreshesCostOneLimiterRoundAndFewAuditEntries(t *testing.T) {
+func TestRefreshesCostNoLimiterRoundAndFewAuditEntries(t *testing.T) {
 	testcluster.InParallel(t)
 	const limit = 12
 	c, ctx := limited(t, limit), t.Context()
@@ -37,8 +37,7 @@ func TestRefreshesCostOneLimiterRoundAndFewAuditEntries(t *testing.T) {
 		}
 	}
 
-	// Two nodes count for a session. In a round, each of them asks the other, and the third node asks both.
-	if asked := questions() - before; asked == 0 || asked > limit/3*4 {
+	if asked := questions() - before; asked != 0 {
 		t.Errorf("%d refreshes caused %v questions between nodes", limit, asked)
 	}
 
