@@ -2,9 +2,13 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/keystone-auth/keystone/fsm"
 )
 
 // commitNotifier tells followers about commits immediately. Raft only tells them with the next entries, or after Timings.Commit. That
@@ -14,6 +18,9 @@ import (
 // AppendEntries whose previous entry the follower has confirmed in the current term. The commit index never exceeds that entry, because
 // the follower's later entries may be left over from another term.
 //
+// Rotations of refresh tokens are the most frequent entries, and usually nobody waits until a follower has applied them. So they
+// cause no notice. Whoever gives a follower an index to wait for must call announce.
+//
 // It relies on how raft handles such a message, so TestVersionOfRaft fails when the version of raft changes. Config.NoCommitNotices
 // switches it off.
 type commitNotifier struct {
@@ -21,6 +28,7 @@ type commitNotifier struct {
 	off     bool
 	send    func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 	news    chan struct{} // something was committed, or confirmed by a follower
+	awaited atomic.Uint64 // the highest index that was passed to announce
 
 	mu        sync.Mutex
 	followers map[raft.ServerID]*followed
@@ -32,6 +40,7 @@ type followed struct {
 	like        raft.AppendEntriesRequest // the last confirmed request, without its entries
 	index, term uint64                    // of the last entry that the follower is known to have
 	told        uint64                    // the highest commit index that the follower knows
+	urgent      uint64                    // its later entries are all rotations
 	asking      bool                      // a message is in flight
 }
 
@@ -47,6 +56,30 @@ func (a *commitNotifier) committed() {
 	}
 }
 
+// announce tells the followers of the commits up to index, even if they are rotations. It never blocks.
+func (a *commitNotifier) announce(index uint64) {
+	for old := a.awaited.Load(); old < index; old = a.awaited.Load() {
+		if a.awaited.CompareAndSwap(old, index) {
+			a.committed()
+		}
+	}
+}
+
+// needsNotice tells whether a follower has yet to learn of a commit that somebody may wait for.
+func (a *commitNotifier) needsNotice(f *followed) bool {
+	return max(f.urgent, a.awaited.Load()) > f.told
+}
+
+// lastUrgent returns the index of the last entry that is no rotation, or 0.
+func lastUrgent(entries []*raft.Log) uint64 {
+	for _, entry := range slices.Backward(entries) {
+		if entry.Type != raft.LogCommand || !fsm.IsRotation(entry.Data) {
+			return entry.Index
+		}
+	}
+	return 0
+}
+
 // confirmed records a follower's progress from an AppendEntries request and its response.
 func (a *commitNotifier) confirmed(id raft.ServerID, to raft.ServerAddress, sent *raft.AppendEntriesRequest, heard *raft.AppendEntriesResponse) {
 	if a.off || !heard.Success || isHeartbeat(sent) { // a heartbeat says nothing of the log
@@ -60,6 +93,9 @@ func (a *commitNotifier) confirmed(id raft.ServerID, to raft.ServerAddress, sent
 	}
 
 	next.told = min(sent.LeaderCommitIndex, next.index)
+	next.urgent = lastUrgent(sent.Entries)
+	earlierUrgent := sent.PrevLogEntry // unless the earlier entries are known
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
@@ -69,13 +105,19 @@ func (a *commitNotifier) confirmed(id raft.ServerID, to raft.ServerAddress, sent
 			return // a later response has arrived first
 		case old.like.Term == sent.Term:
 			next.told = max(next.told, old.told)
+			if old.index >= sent.PrevLogEntry {
+				earlierUrgent = old.urgent
+			}
 		}
 
 		next.asking = old.asking
 	}
 
+	next.urgent = max(next.urgent, earlierUrgent)
 	a.followers[id] = &next
-	a.committed()
+	if a.needsNotice(&next) {
+		a.committed()
+	}
 }
 
 // run sends the commit notices while this node leads.
@@ -124,7 +166,7 @@ func (a *commitNotifier) due(commit, term uint64) map[raft.ServerID]announcement
 		}
 
 		upTo := min(commit, f.index)
-		if f.asking || upTo <= f.told {
+		if f.asking || upTo <= f.told || !a.needsNotice(f) {
 			continue
 		}
 

@@ -47,6 +47,11 @@ func (n *Node) Receive(ctx context.Context, entry []byte) error {
 	return err
 }
 
+// WaitApplied waits for an entry without asking the leader.
+func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
+	return n.config.FSM.WaitApplied(ctx, index)
+}
+
 // ProposeEntry carries an entry that was put together by hand.
 func (n *Node) ProposeEntry(ctx context.Context, data []byte, needs uint64) error {
 	_, err := n.proposer.submit(ctx, entry{data: data, needs: needs})

@@ -60,6 +60,8 @@ type fenceReply struct {
 // confirm waits until no node serves a state older than index. It returns errUnconfirmed if this node loses the leadership or ctx ends.
 func (f *fences) confirm(ctx context.Context, index uint64) (*fsm.Receipt, error) {
 	start := time.Now()
+	f.leases.commits.announce(index)
+
 	for {
 		changed := f.news()
 		now, all := f.leases.now(), f.leases.everybody()

@@ -12,6 +12,8 @@ import (
 type applyRequest struct {
 	Entry           []byte `cbor:"1,keyasint"`
 	FinishesUpgrade bool   `cbor:"320,keyasint,omitempty"`
+	// KnowsAfter says that the sender heeds fsm.Result.After. A node of 0.12.0 waits until it has applied its own rotation.
+	KnowsAfter bool `cbor:"321,keyasint,omitempty"`
 }
 
 // forward sends the entry to the leader. There is only one hop: a node that does not lead refuses the entry. Concurrency is limited on
@@ -25,8 +27,9 @@ func (p *proposer) forward(ctx context.Context, leader target, e entry) (fsm.Res
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
 
+	request := applyRequest{Entry: e.data, FinishesUpgrade: e.finishesUpgrade, KnowsAfter: true}
 	var result fsm.Result
-	if err := p.client.callLeader(ctx, leader, "/apply", applyRequest{e.data, e.finishesUpgrade}, &result); err != nil {
+	if err := p.client.callLeader(ctx, leader, "/apply", request, &result); err != nil {
 		return fsm.Result{}, err
 	}
 	return result, nil
@@ -50,6 +53,10 @@ func (p *proposer) receive(ctx context.Context, from caller, request applyReques
 	result, err := p.apply(ctx, entry{request.Entry, needs, at, request.FinishesUpgrade})
 	if err != nil && hadNoEffect(err) {
 		return fsm.Result{}, errNotLeader
+	}
+
+	if !request.KnowsAfter {
+		p.commits.announce(result.Index)
 	}
 	return result, err
 }

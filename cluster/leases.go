@@ -40,6 +40,7 @@ type leases struct {
 	own     lease.Lease
 	grants  *lease.Grants
 	fences  *fences
+	commits *commitNotifier
 	callers *Callers
 	loyalty *loyalty
 
@@ -257,6 +258,7 @@ func (l *leases) renew(ctx context.Context) {
 
 		l.disk.readOnly.Store(reply.ReadOnly)
 		l.compare(request.Sent, request.Day, reply.Day)
+		l.awaitRequired(ctx, reply.Required)
 
 		if !l.own.Take(l.term(), request.Day, reply) {
 			if request.Echo == 0 {
@@ -269,6 +271,17 @@ func (l *leases) renew(ctx context.Context) {
 			l.learn(reply.Sent)
 		}
 	}()
+}
+
+// awaitRequired keeps the present lease in use for a moment, until the node has applied what the next one requires. The leader
+// announces recent rotations only along with its reply, so taking that at once would pause the reads at most renewals. The
+// wait is safe, because the network could have delayed the reply as well.
+func (l *leases) awaitRequired(ctx context.Context, index uint64) {
+	if _, holds := l.valid(); holds && l.fsm.Applied() < index {
+		grace, cancel := context.WithTimeout(ctx, min(fenceGrace, l.config.Renewal()/4))
+		defer cancel()
+		_ = l.fsm.WaitApplied(grace, index) // after a timeout, the reads pause
+	}
 }
 
 // compare tells whether this node's wall clock agreed with the leader's at the time of a request, and records the
@@ -392,7 +405,7 @@ func (l *leases) receive(_ context.Context, from caller, asked leaseRequest) (le
 	l.disk.hear(from.nodeID, asked.Room)
 	l.fences.countCallers(from.nodeID, asked.Callers)
 	now := l.now()
-	reply, ok := l.grants.Renew(now, l.leaderDay(now), from.nodeID, request, l.fsm.Applied(), l.voters())
+	reply, ok := l.grants.Renew(now, l.leaderDay(now), from.nodeID, request, l.indexToReach(), l.voters())
 	if !ok {
 		return lease.Reply{}, errNotLeader
 	}
@@ -401,6 +414,13 @@ func (l *leases) receive(_ context.Context, from caller, asked leaseRequest) (le
 	reply.ReadOnly = l.disk.readOnly.Load()
 	l.fences.heard()
 	return reply, nil
+}
+
+// indexToReach runs on the leader. It returns the index that a follower must apply to be up to date, and announces it.
+func (l *leases) indexToReach() uint64 {
+	index := l.fsm.Applied()
+	l.commits.announce(index)
+	return index
 }
 
 // voters returns the members of the latest configuration, committed or not, from which raft counts its majorities.

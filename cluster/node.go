@@ -235,6 +235,7 @@ func (n *Node) wire() {
 	n.admission.versionGate = n.versionGate
 	n.admission.dateJoin = n.dateJoin
 	n.commits = newCommitNotifier(n.members, c.NoCommitNotices)
+	n.leases.commits = n.commits
 	n.proposer = newProposer(n.members, n.client, c.FSM, fences, n.versionGate, n.commits, n.disk, n.Now, n.closed)
 	n.proposer.watchdog = n.watchdog
 	n.proposer.cutOff = n.readers.cutOff

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,8 +69,9 @@ func newProposer(
 	}
 }
 
-// propose submits a command and waits until this node has applied it. The log entry is encoded only once, so every
-// retry has the same request ID, and the state machine applies the command at most once.
+// propose submits a command and waits until this node has applied it, or for a plain rotation, up to fsm.Result.After.
+// The log entry is encoded only once, so every retry has the same request ID, and the state machine applies the
+// command at most once.
 func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Command) (fsm.Result, error) {
 	if !tryAcquire(p.pending) {
 		return fsm.Result{}, iam.Busy(time.Second,
@@ -110,7 +112,7 @@ func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Comma
 	}
 
 	// The caller must be able to read its own write on this node.
-	if err := p.fsm.WaitApplied(ctx, result.Index); err != nil {
+	if err := p.fsm.WaitApplied(ctx, cmp.Or(result.After, result.Index)); err != nil {
 		return fsm.Result{}, iam.Unavailable(time.Second,
 			"The change was made, but it is not visible on this node yet.")
 	}
@@ -256,13 +258,13 @@ func (p *proposer) apply(ctx context.Context, e entry) (fsm.Result, error) {
 	if err := p.awaitCommit(ctx, future); err != nil {
 		return fsm.Result{}, err
 	}
-	p.commits.committed()
 
 	response, ok := future.Response().(fsm.Response)
 	if !ok {
 		return fsm.Result{}, fmt.Errorf(
 			"BUG: applying the change gave a result of the unexpected type %T. Report this bug", future.Response())
 	}
+	p.commits.announce(cmp.Or(response.Result.After, future.Index()))
 
 	// A revocation must be in force on all nodes before the caller gets a response. A refused one waits too, because
 	// "not found" may result from another revocation a moment ago. So does a retry, which confirms the first attempt.

@@ -284,5 +284,5 @@ func (r *readers) receive(ctx context.Context, _ caller, request readRequest) (r
 	if !l.lead() {
 		return readReply{}, errNotLeader
 	}
-	return readReply{l.fsm.Applied(), l.leaderDay(l.now())}, nil
+	return readReply{l.indexToReach(), l.leaderDay(l.now())}, nil
 }

@@ -55,7 +55,7 @@ func (l *leases) askWithoutClock(ctx context.Context) (reply readReply, err erro
 
 func (l *leases) answerWithoutClock(ctx context.Context) (readReply, error) {
 	err := l.reaffirm(ctx)
-	return readReply{l.fsm.Applied(), l.time()}, err
+	return readReply{l.indexToReach(), l.time()}, err
 }
 
 // catchUpWithoutClock is ReadIndex for a node whose clock is wrong. It returns the leader's time.

@@ -97,6 +97,9 @@ type Result struct {
 
 	// Receipt is there when the command took something away, see Receipt.
 	Receipt *Receipt `cbor:"3,keyasint,omitempty"`
+
+	// After is set for a plain rotation. It is the last earlier entry that was anything else; see FSM.noteRotation.
+	After uint64 `cbor:"4,keyasint,omitempty"`
 }
 
 // Decode reads the value into v, which has the type that the command documents.

@@ -42,6 +42,8 @@ type FSM struct {
 	hashes  hashRing
 	stopped chan struct{} // closed by Stop
 
+	beforeRotations atomic.Uint64 // all later entries were plain rotations; see noteRotation
+
 	stopOnce sync.Once
 
 	mu      sync.Mutex
@@ -69,6 +71,7 @@ func New(c Config) (*FSM, error) {
 	})
 	f.paceFlushes(meta.Configuration)
 	f.applied.Store(meta.Index)
+	f.beforeRotations.Store(meta.Index)
 	f.time.Store(int64(meta.Time))
 	f.needs.Store(meta.Needs)
 	f.hashes.add(meta.Index, meta.Hash)
@@ -80,6 +83,8 @@ type Response struct {
 	Result  Result
 	Refusal *iam.Error
 	Revokes bool // something was taken away, so that its success must not be told before all nodes know
+
+	rotated bool // a refresh token was replaced by a new one
 }
 
 // Apply implements raft.FSM.
@@ -112,7 +117,7 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 			if entry.Type == raft.LogConfiguration {
 				newMembers = entry.Data
 			}
-			responses[i] = response
+			responses[i] = f.noteRotation(entry.Index, response)
 			tx.EndEntry(entry.Index, entry.Term)
 			marks = append(marks, mark{entry.Index, tx.StateHash()})
 		}
@@ -228,6 +233,7 @@ func (f *FSM) Restore(source io.ReadCloser) error {
 	}
 	f.paceFlushes(meta.Configuration)
 	f.Restored()
+	f.beforeRotations.Store(meta.Index)
 	f.hashes.add(meta.Index, meta.Hash)
 	f.publish(meta.Index, meta.Time, meta.Needs)
 	// Ignore the error, or raft would treat the restore as failed.
