@@ -210,23 +210,14 @@ func (p *linkedPair) firstFeed(ctx context.Context, users int) (took, memory out
 // disable returns how long the site goes on accepting the token of a user whom the center disables, and the traffic of that change. Then
 // it enables the user again.
 func (p *linkedPair) disable(ctx context.Context, user string) (took time.Duration, t traffic, err error) {
-	tokens, err := p.site.admin.Login(ctx, api.TokenRequest{Username: user, Password: fill.Password})
+	refused, err := p.site.watchToken(ctx, user)
 	if err != nil {
 		return 0, t, err
-	}
-
-	refused := func() (bool, error) {
-		answer, err := p.site.admin.Introspect(ctx, tokens.AccessToken)
-		return !answer.Active, err
 	}
 
 	setActive := func(active bool) error {
 		_, err := p.center.admin.UpdateUser(ctx, user, api.UpdateUserRequest{IsActive: &active})
 		return err
-	}
-
-	if early, err := refused(); early || err != nil {
-		return 0, t, errors.Join(errors.New("a test user signed in at the site, but the site did not accept the user's new token"), err)
 	}
 
 	t, err = p.trafficOf(ctx, func() error {

@@ -37,6 +37,7 @@ const (
 	siteFeedMemory = "site-first-feed-memory"
 	siteChange     = "site-change"
 	siteDisable    = "site-disable"
+	siteDisableTen = "site-disable-ten"
 	siteCenter     = "site-center"
 	siteProfile    = "site-profile"
 )
@@ -73,7 +74,9 @@ func siteRows() []measurement {
 		most(siteChange, "traffic between the main cluster and a site when one of 100,000 users changes",
 			"kB", 100, large),
 		most(siteDisable, "time from disabling a user at the main cluster until a site refuses the user's token",
-			"s", 5, large),
+			"s", 3, large),
+		most(siteDisableTen, "time from disabling one of 100,000 users until the last of ten sites refuses the user's token",
+			"s", 3, &siteTrial{measure: measureTenSites}),
 		ratio(siteCenter, "introspection rate of a main cluster with 1,000 idle sites connected",
 			"the same test without sites", 0.9, &siteTrial{measure: measureBusyCenter}),
 		most(siteProfile, "time that the main cluster needs to save a change to settings shared by 1,000 connected sites", "s", 2, &siteTrial{measure: measureProfileChange}),
@@ -147,13 +150,17 @@ const siteName = "ship"
 
 // join enrolls the cluster as an offline site of center, with all users, and returns the size of its first feed.
 func (l *testbed) join(ctx context.Context, center *testbed, clients ...string) (feedBytes int, err error) {
+	return l.joinAs(ctx, center, siteName, clients...)
+}
+
+func (l *testbed) joinAs(ctx context.Context, center *testbed, name string, clients ...string) (feedBytes int, err error) {
 	request, err := l.admin.RequestEnrollment(ctx)
 	if err != nil {
 		return 0, err
 	}
 
 	spec := api.SiteSpec{
-		Name:    api.To(siteName),
+		Name:    api.To(name),
 		Request: request.Request,
 		Roles:   api.To([]string{iam.RoleUser}),
 		Clients: api.To(append([]string{}, clients...)),
@@ -162,7 +169,7 @@ func (l *testbed) join(ctx context.Context, center *testbed, clients ...string) 
 		return 0, err
 	}
 
-	file, err := center.admin.SiteFeed(ctx, siteName)
+	file, err := center.admin.SiteFeed(ctx, name)
 	if err != nil {
 		return 0, err
 	}

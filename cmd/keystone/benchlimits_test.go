@@ -28,7 +28,8 @@ func TestBenchOfSites(t *testing.T) {
 	}
 
 	only := []string{
-		"site-introspect", "site-refresh", "site-login", "site-idle", "site-first-feed", "site-first-feed-memory", "site-change", "site-disable", "site-center",
+		"site-introspect", "site-refresh", "site-login", "site-idle", "site-first-feed", "site-first-feed-memory", "site-change", "site-disable",
+		"site-disable-ten", "site-center",
 	}
 
 	duration := 100 * time.Millisecond

@@ -28,11 +28,12 @@ type Center struct {
 	// CheckDirectories asks the directories about people before a feed file is made for them.
 	CheckDirectories func(context.Context, []iam.ID)
 
-	journal journal
-	linked  linkedSites
-	reading wait.Lock // one feed is read at a time, which bounds memory and leaves processors to sign-ins
-	closing sync.Once
-	closed  chan struct{}
+	journal  journal
+	linked   linkedSites
+	reading  wait.Lock // one feed is read at a time, which bounds memory and leaves processors to sign-ins
+	patching wait.Lock // likewise for patches, which must not wait until another site's whole feed is read
+	closing  sync.Once
+	closed   chan struct{}
 }
 
 // NewCenter returns a Center on which Commit can be called at once.

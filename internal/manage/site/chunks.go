@@ -67,11 +67,13 @@ func (l chunkList) digest() []byte {
 type chunker struct {
 	rows    [][]byte // for each chunk, its rows, each prefixed with its length
 	digests [][]byte
+	people  []iam.PackedIDs
+	packer  packer
 }
 
 func newChunker(rows int) *chunker {
 	n := chunkCount(rows)
-	return &chunker{rows: make([][]byte, n), digests: make([][]byte, n)}
+	return &chunker{rows: make([][]byte, n), digests: make([][]byte, n), people: make([]iam.PackedIDs, n)}
 }
 
 func (c *chunker) add(row Row) error {
@@ -82,21 +84,44 @@ func (c *chunker) add(row Row) error {
 	sum := sha256.Sum256(raw)
 	c.rows[i] = append(binary.AppendUvarint(c.rows[i], uint64(len(raw))), raw...)
 	c.digests[i] = append(c.digests[i], sum[:]...)
+	if row.Kind == iam.FedKindUser {
+		c.people[i] = append(c.people[i], row.ID[:]...)
+	}
+	return nil
+}
+
+// addAll empties the lists as it goes, to save memory.
+func (c *chunker) addAll(lists ...[]Row) error {
+	for _, rows := range lists {
+		for i := range rows {
+			if err := c.add(rows[i]); err != nil {
+				return err
+			}
+			rows[i] = Row{}
+		}
+	}
 	return nil
 }
 
 // finish returns the list and the compressed chunks. Chunks that are in known are not compressed again.
 func (c *chunker) finish(known map[digest][]byte) (list chunkList, chunks map[digest][]byte) {
-	var p packer
 	chunks = make(map[digest][]byte, len(c.rows))
 	for i := range c.rows {
-		sum := sha256.Sum256(c.digests[i])
-		if chunks[sum] = known[sum]; chunks[sum] == nil {
-			chunks[sum] = p.pack(c.rows[i])
-		}
-		list, c.rows[i] = append(list, sum[:]...), nil
+		sum, chunk := c.finishChunk(i, known)
+		list, chunks[sum] = append(list, sum[:]...), chunk
 	}
 	return list, chunks
+}
+
+// finishChunk is finish for the chunk with the number i.
+func (c *chunker) finishChunk(i int, known map[digest][]byte) (sum digest, chunk []byte) {
+	sum = sha256.Sum256(c.digests[i])
+	if chunk = known[sum]; chunk == nil {
+		chunk = c.packer.pack(c.rows[i])
+	}
+
+	c.rows[i] = nil
+	return sum, chunk
 }
 
 // splitChunk returns the rows of a compressed chunk, and its digest.

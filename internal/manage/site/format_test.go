@@ -153,7 +153,7 @@ func TestOnlyChangesThatConcernASiteAreRead(t *testing.T) {
 		{&fsm.RevokeAll{Reason: "a leak"}, true},
 	} {
 		v.ashore.do(c.cmd)
-		s, err := v.center.currentSnapshot(t.Context(), site.ID, false)
+		s, err := v.center.currentSnapshot(t.Context(), site.ID, nil)
 		if err != nil || (s != last) != c.read || c.read && last != nil && bytes.Equal(s.list, last.list) {
 			t.Fatalf("command %d: read again: %v, %v", i, s != last, err)
 		}

@@ -96,19 +96,23 @@ func (j *journal) reset() {
 	j.news.Wake()
 }
 
-// since returns the current position, and whether a matching change was recorded after the position place.
-func (j *journal) since(place uint64, matches func(journalEntry) bool) (now uint64, changed bool) {
+// since returns the current position, and the subjects of the matching changes after the position place. all means that
+// anything may have changed.
+func (j *journal) since(place uint64, matches func(journalEntry) bool) (now uint64, subjects []iam.ID, all bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 
 	if j.count-place > journalLength {
-		return j.count, true
+		return j.count, nil, true
 	}
 
 	for ; place < j.count; place++ {
-		if e := j.entries[place%journalLength]; e.subject.IsZero() || matches(e) {
-			return j.count, true
+		switch e := j.entries[place%journalLength]; {
+		case e.subject.IsZero():
+			return j.count, nil, true
+		case matches(e):
+			subjects = append(subjects, e.subject)
 		}
 	}
-	return j.count, false
+	return j.count, subjects, false
 }

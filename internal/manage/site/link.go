@@ -101,7 +101,7 @@ func (c *Center) awaitFeed(ctx context.Context, id iam.ID, p poll) ([]byte, erro
 
 	for {
 		news := c.journal.news.Next()
-		s, err := c.currentSnapshot(ctx, id, false)
+		s, err := c.currentSnapshot(ctx, id, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -148,7 +148,7 @@ func (c *Center) sendFeed(ctx context.Context, id iam.ID, p poll) ([]byte, error
 	}
 
 	at.Index = c.Applied()
-	s, err := c.currentSnapshot(ctx, id, false)
+	s, err := c.currentSnapshot(ctx, id, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -172,12 +172,13 @@ func (c *Center) sendChunks(ctx context.Context, site iam.Site, want chunkList) 
 		return nil, err
 	}
 
+	want = want[:min(want.count(), maxWanted)*len(digest{})]
 	linked := c.linked.get(site.ID)
 	kept := c.linked.chunksOf(linked)
 	if want.count() > 0 && kept[want.at(0)] == nil { // another node may have sent the list
 		err := c.State.CatchUp(ctx)
 		if err == nil {
-			_, err = c.currentSnapshot(ctx, site.ID, true)
+			_, err = c.currentSnapshot(ctx, site.ID, want)
 		}
 		if err != nil {
 			return nil, err
@@ -187,7 +188,7 @@ func (c *Center) sendChunks(ctx context.Context, site iam.Site, want chunkList) 
 	}
 
 	chunks, size := [][]byte{}, 0
-	for i := 0; i < min(want.count(), maxWanted) && size < fetchBytes; i++ {
+	for i := 0; i < want.count() && size < fetchBytes; i++ {
 		if chunk := kept[want.at(i)]; chunk != nil {
 			chunks, size = append(chunks, chunk), size+len(chunk)
 		}

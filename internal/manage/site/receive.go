@@ -19,6 +19,17 @@ type arrival struct {
 	openedFeed
 	chunks map[digest][]byte // the chunks received so far
 	begin  fsm.BeginFeed
+
+	// A feed is compared before and after its chunks are fetched. A large site should read its rows only once.
+	held   [][]heldRow
+	heldAt heldState
+}
+
+// heldState is what the result of heldChunks depends on.
+type heldState struct {
+	centerVersion uint64
+	commands      iam.CommandVersion
+	putAgain      bool
 }
 
 // ImportFeed verifies a feed file, and returns once the feed is applied.
@@ -196,12 +207,14 @@ func (a *arrival) compare(r *store.Reader, now iam.Time) (d difference, repeated
 		return d, false, nil
 	}
 
-	held := heldChunks(r, a.List.count(), putAgain)
-	if missing := missingChunks(a.List, held, a.chunks); len(missing) > 0 {
+	if at := (heldState{center.Version, r.CommandVersion(), putAgain}); a.held == nil || a.heldAt != at {
+		a.held, a.heldAt = heldChunks(r, a.List.count(), putAgain), at
+	}
+	if missing := missingChunks(a.List, a.held, a.chunks); len(missing) > 0 {
 		return d, false, missingError{missing}
 	}
 
-	d, err = differenceOf(a.List, held, a.chunks)
+	d, err = differenceOf(a.List, a.held, a.chunks)
 	return d, false, err
 }
 

@@ -28,6 +28,7 @@ type selection struct {
 	// if the site or a client names it.
 	relevant      idSet
 	roles, groups idSet
+	keepers       []iam.ID          // the people for whose sake a role or group was added
 	portable      map[iam.ID]iam.ID // the ids of iam.SharedRoles in feeds
 	holdings      map[string]holding
 	lapses        *lapseReader // nil until describeLapses needs it
@@ -83,16 +84,21 @@ func newSelection(r *store.Reader, site iam.Site) (*selection, error) {
 		return s, nil
 	}
 
+	s.readRules()
+	return s, s.findCandidates()
+}
+
+// readRules reads all that is needed to describe people, apart from the people themselves.
+func (s *selection) readRules() {
 	for _, name := range iam.SharedRoles {
-		role, _ := r.RoleByName(name)
+		role, _ := s.r.RoleByName(name)
 		s.portable[role.ID] = iam.SharedRoleID(name)
 	}
 
-	s.roles.add(site.Roles...)
-	s.groups.add(site.Groups...)
+	s.roles.add(s.site.Roles...)
+	s.groups.add(s.site.Groups...)
 	s.readClients()
 	s.findRelevant()
-	return s, s.findCandidates()
 }
 
 func (s *selection) readClients() {
@@ -170,6 +176,7 @@ func (s *selection) holdingOf(u iam.User) holding {
 		return h
 	}
 
+	kept := len(s.roles) + len(s.groups)
 	subject := access.ResolveGiven(s.r, u) // without a look at the clock, so that all nodes make the same feed
 	if h.administers = administers(s.r, subject); !h.administers {
 		h.needsFactor = access.NeedsSecondFactor(s.r, iam.User{Roles: u.Roles, Groups: u.Groups})
@@ -183,6 +190,10 @@ func (s *selection) holdingOf(u iam.User) holding {
 
 		s.keepOrganization(u.Organization)
 		h.roles, h.groups = s.travelling(s.roles, u.Roles), s.travelling(s.groups, u.Groups)
+	}
+
+	if len(s.roles)+len(s.groups) > kept {
+		s.keepers = append(s.keepers, u.ID)
 	}
 
 	s.holdings[key] = h

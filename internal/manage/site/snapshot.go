@@ -3,6 +3,8 @@ package site
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -23,19 +25,78 @@ type snapshot struct {
 	// headChanged is the log index at which the head last changed, apart from its mark and its list.
 	headChanged uint64
 	list        chunkList
-	ids         iam.PackedIDs // the IDs that its rows have in this cluster
+	people      []iam.PackedIDs // of each chunk
+	configured  iam.PackedIDs   // the IDs that its roles, groups and clients have in this cluster
 	selecting   idSet
-	made        time.Time
-	suspended   int // the number of suspended people
+	made        time.Time // when all of it was last read
+	suspended   int       // the number of suspended people at that time
+
+	// These are for patch.
+	configuration digest   // of all rows that are not people
+	keepers       []iam.ID // as in selection
+	room          int      // at least so many more people may be selected
 }
 
 // concerns tells whether a change may have altered the snapshot.
 func (s *snapshot) concerns(e journalEntry) bool {
-	return e.subject == s.site.ID || e.subject == s.site.Profile || s.ids.Has(e.subject) || s.selecting.hasAny(e.roles) || s.selecting.hasAny(e.groups)
+	return s.isConfiguredBy(e.subject) || s.hasPerson(e.subject) || s.selecting.hasAny(e.roles) || s.selecting.hasAny(e.groups)
 }
+
+func (s *snapshot) isConfiguredBy(id iam.ID) bool {
+	return id == s.site.ID || id == s.site.Profile || s.configured.Has(id)
+}
+
+func (s *snapshot) hasPerson(id iam.ID) bool { return s.people[chunkOf(id, len(s.people))].Has(id) }
 
 // unrecorded lists the rows and password hashes of a snapshot that were never sent to its site.
 type unrecorded struct{ rows, hashes []iam.ID }
+
+// unrecordedOf drops the IDs that were sent before.
+func unrecordedOf(r *store.Reader, site iam.ID, rows, hashes []iam.ID) unrecorded {
+	sent := sentTo(r, site)
+	return unrecorded{
+		rows:   slices.DeleteFunc(rows, func(id iam.ID) bool { return sent(id).Rows.Has(id) }),
+		hashes: slices.DeleteFunc(hashes, func(id iam.ID) bool { return sent(id).Hashes.Has(id) }),
+	}
+}
+
+// personRows are the people among a selection's candidates who are sent.
+type personRows struct {
+	rows        []Row
+	ids, hashes []iam.ID // of all, and of those with a password hash
+	suspended   int
+}
+
+func (s *selection) readPeople() (people personRows) {
+	s.eachPerson(func(id iam.ID, u *iam.FedUser) {
+		person := s.r.SitePerson(id)
+		people.ids = append(people.ids, id)
+		people.rows = append(people.rows, Row{
+			Kind:   iam.FedKindUser,
+			ID:     id,
+			Body:   store.Encode(u),
+			Needs:  needsOf(iam.FeedChange{User: u}),
+			Reset:  person.Reset,
+			Joined: person.Joined,
+		})
+
+		if u.Suspended {
+			people.suspended++
+		}
+		if u.PasswordHash != "" {
+			people.hashes = append(people.hashes, id)
+		}
+	}, func(iam.User) {})
+	return people
+}
+
+// readConfiguration returns the rows that are not people, and their digest.
+func (s *selection) readConfiguration() (rows []Row, sum digest) {
+	for _, c := range s.configuration() {
+		rows = append(rows, rowOf(c))
+	}
+	return rows, sha256.Sum256(store.Encode(rows))
+}
 
 // readSnapshot returns a site's snapshot and its compressed chunks. Chunks that are in known are not compressed again.
 func readSnapshot(r *store.Reader, site iam.Site, known map[digest][]byte) (_ *snapshot, chunks map[digest][]byte, unsent unrecorded, err error) {
@@ -44,53 +105,28 @@ func readSnapshot(r *store.Reader, site iam.Site, known map[digest][]byte) (_ *s
 		return nil, nil, unsent, err
 	}
 
-	var people []Row
-	var ids, hashes []iam.ID
-	suspended := 0
-	sel.eachPerson(func(id iam.ID, u *iam.FedUser) {
-		person := r.SitePerson(id)
-		row := Row{
-			Kind:   iam.FedKindUser,
-			ID:     id,
-			Body:   store.Encode(u),
-			Needs:  needsOf(iam.FeedChange{User: u}),
-			Reset:  person.Reset,
-			Joined: person.Joined,
-		}
-
-		people, ids = append(people, row), append(ids, id)
-
-		if u.Suspended {
-			suspended++
-		}
-		if u.PasswordHash != "" {
-			hashes = append(hashes, id)
-		}
-	}, func(iam.User) {})
-
-	configuration := sel.configuration()
-	divider := newChunker(len(configuration) + len(people))
-	for _, c := range configuration {
-		err = cmp.Or(err, divider.add(rowOf(c)))
-	}
-
-	for i := range people {
-		err = cmp.Or(err, divider.add(people[i]))
-		people[i].Body = nil
-	}
-
-	if err != nil {
+	people := sel.readPeople()
+	configuration, sum := sel.readConfiguration()
+	divider := newChunker(len(configuration) + len(people.rows))
+	if err := divider.addAll(configuration, people.rows); err != nil {
 		return nil, nil, unsent, err
 	}
 
-	s := &snapshot{site: site, selecting: sel.selecting, made: time.Now(), suspended: suspended}
-	s.ids = iam.PackIDs(slices.Concat(ids, sel.roles.sorted(), sel.groups.sorted(), site.Clients))
+	s := &snapshot{
+		site:          site,
+		people:        divider.people,
+		configured:    iam.PackIDs(slices.Concat(sel.roles.sorted(), sel.groups.sorted(), site.Clients)),
+		selecting:     sel.selecting,
+		made:          time.Now(),
+		suspended:     people.suspended,
+		configuration: sum,
+		keepers:       sel.keepers,
+		room:          iam.MaxSitePeople - len(sel.candidates),
+	}
+
 	s.list, chunks = divider.finish(known)
-	s.describe(r, len(people))
-	sent := sentTo(r, site.ID)
-	unsent.rows = slices.DeleteFunc(s.ids.List(), func(id iam.ID) bool { return sent(id).Rows.Has(id) })
-	unsent.hashes = slices.DeleteFunc(hashes, func(id iam.ID) bool { return sent(id).Hashes.Has(id) })
-	return s, chunks, unsent, nil
+	s.describe(r, len(people.ids))
+	return s, chunks, unrecordedOf(r, site.ID, append(people.ids, s.configured.List()...), people.hashes), nil
 }
 
 func rowOf(c iam.FeedChange) Row {
@@ -190,7 +226,11 @@ func (c *Center) makeSnapshot(ctx context.Context, id iam.ID, known map[digest][
 			return nil, nil, err
 		}
 	}
+	return s, chunks, c.recordSent(ctx, s.site, unsent)
+}
 
+// recordSent records in the cluster that rows and password hashes may reach a site.
+func (c *Center) recordSent(ctx context.Context, site iam.Site, unsent unrecorded) error {
 	byEnding := func(a, b iam.ID) int { return cmp.Compare(a.Ending(), b.Ending()) } // so that each command writes few rows
 	slices.SortFunc(unsent.rows, byEnding)
 	slices.SortFunc(unsent.hashes, byEnding)
@@ -198,18 +238,18 @@ func (c *Center) makeSnapshot(ctx context.Context, id iam.ID, known map[digest][
 	for len(unsent.rows)+len(unsent.hashes) > 0 {
 		rows, hashes := min(len(unsent.rows), fsm.MaxSentIDs/2), min(len(unsent.hashes), fsm.MaxSentIDs/2)
 		cmd := &fsm.RecordFeed{
-			Site:      id,
-			IfVersion: s.site.Version,
+			Site:      site.ID,
+			IfVersion: site.Version,
 			Rows:      iam.PackIDs(unsent.rows[:rows]),
 			Hashes:    iam.PackIDs(unsent.hashes[:hashes]),
 		}
 		if _, err := c.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, cmd); err != nil {
-			return nil, nil, err
+			return err
 		}
 
 		unsent = unrecorded{unsent.rows[rows:], unsent.hashes[hashes:]}
 	}
-	return s, chunks, nil
+	return nil
 }
 
 const (
@@ -285,24 +325,23 @@ func (l *linkedSites) keepChunks(s *linkedSite, chunks map[digest][]byte) {
 	}
 }
 
-// currentSnapshot returns a snapshot that reflects everything which this node had applied when it was called.
-func (c *Center) currentSnapshot(ctx context.Context, id iam.ID, needsChunks bool) (*snapshot, error) {
+// currentSnapshot returns a snapshot that reflects everything which this node had applied when it was called. Afterward, the node
+// keeps those of the wanted chunks that the snapshot lists.
+func (c *Center) currentSnapshot(ctx context.Context, id iam.ID, wanted chunkList) (*snapshot, error) {
 	linked := c.linked.get(id)
 	if err := linked.updating.Acquire(ctx); err != nil {
 		return nil, err
 	}
 	defer linked.updating.Release()
 
-	known := c.linked.chunksOf(linked)
-	if s := linked.current; s != nil && time.Since(s.made) < snapshotLifetime && (known != nil || !needsChunks) {
-		if place, changed := c.journal.since(linked.checked, s.concerns); !changed {
-			linked.checked = place
-			return s, nil
+	if s := linked.current; s != nil && time.Since(s.made) < snapshotLifetime {
+		if err := c.patchSnapshot(ctx, linked, wanted); !errors.Is(err, errNeedsRebuild) {
+			return linked.current, err
 		}
 	}
 
 	place := c.journal.begin(c.Applied())
-	s, chunks, err := c.makeSnapshot(ctx, id, known)
+	s, chunks, err := c.makeSnapshot(ctx, id, c.linked.chunksOf(linked))
 	if err != nil {
 		linked.current = nil
 		return nil, err
