@@ -343,6 +343,8 @@ func sampleRows(r *rand.Rand, n int) []any {
 			Robot:        true,
 			CreatedAt:    u.CreatedAt,
 			UpdatedAt:    u.UpdatedAt,
+
+			PasswordChangedAt: u.CreatedAt,
 		},
 		iam.Group{
 			ID:          outer,

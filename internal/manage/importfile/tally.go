@@ -157,7 +157,7 @@ func (t *tally) person(r *row) {
 	}
 
 	u := &r.user
-	if u.PasswordHash == "" {
+	if u.PasswordHash == "" && !u.Robot {
 		t.report.WithoutPassword++
 	}
 	if u.Email != "" && !u.Verified {

@@ -51,6 +51,9 @@ func endedAccess(old, next iam.Client) (ended []string) {
 	}
 
 	peoplesKeys := "API keys"
+	if next.IsAPI() { // the keys of robots are only paused
+		peoplesKeys = "personal API keys"
+	}
 	if next.ChecksPasswords() {
 		peoplesKeys = "device passwords"
 	}
