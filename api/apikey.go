@@ -15,6 +15,13 @@ type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 	Application string `json:"application,omitzero"`
 }
 
+// APIKeyRotation replaces an API key with a new one that has the same name, scopes, application and lifetime.
+type APIKeyRotation struct { //nolint:revive // a Key signs tokens
+	// How long the old key keeps working, in seconds: from 0 to 2592000, which is 30 days. The default is 86400. The
+	// old key's own expiry still applies.
+	GraceSeconds *int64 `json:"grace_seconds,omitzero"`
+}
+
 // APIKey is a long-lived secret that scripts send as a bearer token. Services check the key by introspection or forward authentication.
 type APIKey struct { //nolint:revive // a Key signs tokens
 	ID     string   `json:"id"`
@@ -29,6 +36,10 @@ type APIKey struct { //nolint:revive // a Key signs tokens
 	// Whether Keystone suspended the key when the cluster was restored or recovered. The key doesn't work until an administrator resumes
 	// it.
 	Suspended bool `json:"suspended,omitzero"`
+	// The last four characters of the secret. Imported keys, and keys from before release 0.13.0, don't have this field.
+	LastFour string `json:"last_four,omitzero"`
+	// Whether a newer key has replaced this one, which works only until expires_at.
+	Rotated bool `json:"rotated,omitzero"`
 	// The user or service that owns the key. Only the list of all keys has this field.
 	Owner *CredentialParty `json:"owner,omitzero"`
 }

@@ -125,6 +125,8 @@ type ClientDetails struct {
 	OpenPaths []string `json:"open_paths,omitempty"`
 	// The scope that each method and path of an API needs, such as "GET /trades=read:trades".
 	Routes []string `json:"routes,omitempty"`
+	// Who besides administrators may create keys for an API: "people", "organizations" or both.
+	SelfServiceKeys []string `json:"self_service_keys,omitempty"`
 
 	// Whether services that use this client may cache introspection results. Keystone then confirms a revocation only after these caches
 	// are updated.

@@ -48,6 +48,9 @@ type ClientOptions struct {
 	// covers everything below its path, and {id} or :id matches any one segment. Leave out "=SCOPE" to accept any token for the API.
 	// If the API has routes, a request that matches none is refused.
 	Routes Patch[[]string] `json:"routes,omitzero"`
+	// For an API: who besides your administrators may create and rotate its keys. With "people", users do that for
+	// themselves. With "organizations", an organization's administrators do it for its robots. Existing keys keep working.
+	SelfServiceKeys Patch[[]string] `json:"self_service_keys,omitzero"`
 	// Whether the client's redirect and logout URIs may end with /*, which matches all pages below that path. Each of these pages can then
 	// receive authorization codes.
 	AllowWildcardRedirects Patch[bool] `json:"allow_wildcard_redirects,omitzero"`

@@ -30,7 +30,7 @@ func (c *Client) APIKeys(ctx context.Context, owner KeyOwner) (out api.APIKeys, 
 	return out, err
 }
 
-// AllAPIKeys returns one page of everybody's keys. The filters are scope, application, organization and unused_days.
+// AllAPIKeys returns one page of everybody's keys. The filters are id, scope, application, organization and unused_days.
 func (c *Client) AllAPIKeys(ctx context.Context, q ListQuery) (out api.AllAPIKeys, err error) {
 	err = c.call(ctx, http.MethodGet, base+"/admin/api-keys"+q.encode(), nil, &out)
 	return out, err
@@ -39,6 +39,12 @@ func (c *Client) AllAPIKeys(ctx context.Context, q ListQuery) (out api.AllAPIKey
 // CreateAPIKey makes a key. Only this answer has its secret.
 func (c *Client) CreateAPIKey(ctx context.Context, owner KeyOwner, r api.APIKeyRequest) (out api.APIKey, err error) {
 	err = c.call(ctx, http.MethodPost, owner.path(), r, &out)
+	return out, err
+}
+
+// RotateAPIKey replaces a key, and returns its successor. Only this answer has the new secret.
+func (c *Client) RotateAPIKey(ctx context.Context, owner KeyOwner, id string, r api.APIKeyRotation) (out api.APIKey, err error) {
+	err = c.call(ctx, http.MethodPost, owner.path()+"/"+url.PathEscape(id)+"/rotate", r, &out)
 	return out, err
 }
 

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 
@@ -9,14 +10,20 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// CreateAPIKey gives a person or a service an API key. Invariant: the key has no scope that its owner lacks, and an
-// owner has at most iam.MaxAPIKeys. Its value is the iam.APIKey.
+// CreateAPIKey gives a person or a service an API key. Invariant: unless the key replaces another, it has no scope that
+// its owner lacks, and the owner has at most iam.MaxAPIKeys. Its value is the iam.APIKey.
 type CreateAPIKey struct {
 	Key  iam.APIKey `cbor:"1,keyasint"`
 	Days int64      `cbor:"2,keyasint"`
 	// Caller is the session or browser session in which a user creates their own key. The key ends with that session's credentials.
 	Caller iam.ID `cbor:"3,keyasint,omitzero"`
+	// Replaces is the key that is rotated. It keeps working for at most GraceSeconds.
+	Replaces     iam.ID `cbor:"4,keyasint,omitzero" since:"13"`
+	GraceSeconds int64  `cbor:"5,keyasint,omitempty" since:"13"`
 }
+
+// Revokes is true for a rotation, because no node may accept the old key beyond its new end.
+func (c *CreateAPIKey) Revokes() bool { return c.rotates() }
 
 // event is zero because apply writes an entry that names the key and its scopes.
 func (*CreateAPIKey) event() Event { return Event{} }
@@ -29,6 +36,9 @@ func (c *CreateAPIKey) Validate() error {
 	if _, err := c.Key.Lifetime(c.Days); err != nil {
 		return err
 	}
+	if c.GraceSeconds < 0 || c.GraceSeconds > iam.MaxGrace {
+		return iam.Invalid("grace_seconds", "must be from 0 to %d", iam.MaxGrace)
+	}
 	return c.Key.Check()
 }
 
@@ -39,7 +49,7 @@ func (c *CreateAPIKey) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 
 	moment := momentOf(tx, m)
-	if err := access.AdmitAPIKey(moment, k); err != nil {
+	if err := cmp.Or(checkKeyMaker(tx, m, k), c.checkRotation(moment, k), access.AdmitAPIKey(moment, k)); err != nil {
 		return nil, err
 	}
 
@@ -47,7 +57,8 @@ func (c *CreateAPIKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.InsufficientLogin, "This session ended when a second factor became required. Sign in again.")
 	}
 
-	if len(access.Filter(k.Scope, access.HoldsForAPIKey(&tx.Reader, k))) < len(k.Scope) {
+	// A rotation keeps the scopes that the owner has lost. They grant nothing, because each use checks them.
+	if !c.rotates() && len(access.Filter(k.Scope, access.HoldsForAPIKey(&tx.Reader, k))) < len(k.Scope) {
 		if k.Service {
 			return nil, iam.Invalid("scopes", "must list only scopes that the client has. Add the missing scope to the client first")
 		}
@@ -61,7 +72,7 @@ func (c *CreateAPIKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "Keystone generated an API key whose id or secret is already in use. Try again to get a different key.")
 	case k.Device && len(access.DevicePasswordsOf(moment, k.Owner)) >= iam.MaxDevicePasswords:
 		return nil, iam.Errorf(iam.Conflict, "A person can have at most %d device passwords: revoke one first.", iam.MaxDevicePasswords)
-	case !k.Device && len(live) >= iam.MaxAPIKeys:
+	case !k.Device && !c.rotates() && len(live) >= iam.MaxAPIKeys:
 		return nil, iam.Errorf(iam.Conflict, "A person or service can have at most %d API keys: revoke one first.", iam.MaxAPIKeys)
 	}
 
@@ -71,7 +82,25 @@ func (c *CreateAPIKey) apply(tx *store.Tx, m Meta) (any, error) {
 
 	tx.PutAPIKey(k)
 	granted(tx, m, string(k.Type())+".created", ownerInAudit(k), append([]string{k.ID.String()}, difference(nil, k.Scope, func(s string) string { return s })...))
+	if c.rotates() {
+		c.retireReplacedKey(tx, m)
+	}
 	return k, nil
+}
+
+// checkKeyMaker comes before all other checks of the key's API, whose refusals would reveal that the API exists.
+func checkKeyMaker(tx *store.Tx, m Meta, k iam.APIKey) error {
+	if k.Type() != iam.TypeAPIKey || !m.Version.Has(iam.APIsChooseKeyMakers) {
+		return nil
+	}
+
+	switch client := access.ClientNamed(&tx.Reader, k.ClientID); {
+	case m.Actor == k.Owner.String():
+		return access.CheckSelfServiceKey(client, iam.KeysByPeople)
+	case !m.Agent.IsZero():
+		return access.CheckSelfServiceKey(client, iam.KeysByOrganizations)
+	}
+	return nil
 }
 
 // callerHasEnded reports whether a second-factor rule has ended the caller's session. Such a session's last access

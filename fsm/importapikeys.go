@@ -56,6 +56,9 @@ func MergeImportedKey(r *store.Reader, old, row iam.APIKey) iam.APIKey {
 	if row.ExpiresAt != 0 {
 		k.ExpiresAt = min(k.ExpiresAt, row.ExpiresAt)
 	}
+	if old.Rotated {
+		k.ExpiresAt = min(k.ExpiresAt, old.ExpiresAt)
+	}
 
 	k.Scope = row.Scope
 	if slices.Contains(row.Scope, iam.AllScopes) {

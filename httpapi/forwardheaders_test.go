@@ -12,7 +12,7 @@ func TestVisitorsCannotSendIdentityHeaders(t *testing.T) {
 	s := newStack(t)
 	cookie := siteCookie(s.behindProxy(), wikiPage).String()
 	ask := call{method: "GET", path: v1 + "/auth/verify"}.as(s.user.AccessToken)
-	for _, name := range []string{"Subject", "Type", "Client-Id", "Username", "Username-Encoded", "Scope", "Roles", "Org-Id", "Org-Name", "Robot", "Claim-Desk", "Claim-Unlisted"} {
+	for _, name := range []string{"Subject", "Type", "Client-Id", "Username", "Username-Encoded", "Scope", "Roles", "Org-Id", "Org-Name", "Robot", "Key-Id", "Claim-Desk", "Claim-Unlisted"} {
 		name = "X-Auth-" + name
 		for _, spelled := range []string{
 			name, strings.ToLower(name), strings.ToUpper(name), strings.ReplaceAll(name, "-", "_"), strings.Replace(name, "-", "_", 1),

@@ -169,6 +169,9 @@ func TestKeysOfDjangoRESTFramework(t *testing.T) {
 	a.check(a.syncKeys(fmt.Sprintf("INSERT INTO authtoken_token (key, user_id) VALUES ('%s', 2)", oldKey("bob"))))
 	a.importKeys()
 	a.expectKey(false, oldKey("ann"), "after its revocation")
+	if said, err := a.node.Operator().ExplainToken(t.Context(), api.TokenQuestion{Token: oldKey("ann")}); said.Reason != "revoked" {
+		t.Errorf("the revoked key is explained as %+v, %v", said, err)
+	}
 	a.expectKey(false, oldKey("bob"), "after its row has returned")
 	a.expectKey(false, oldKey("di"), "after a lock-down")
 

@@ -302,6 +302,7 @@ func sampleRows(r *rand.Rand, n int) []any {
 		c.SignIn, c.Associations, c.AccessRules = iam.SignIn{Protocol: iam.ProtocolAPI}, iam.Associations{}, iam.AccessRules{}
 		c.Scopes, c.Registrant, c.ManageDigest, c.Trusted = nil, "", nil, false
 		c.Audiences, c.Routes = []string{"urn:example:trades"}, iam.ParseRoutes([]string{"* /", "GET /trades=read:users"})
+		c.SelfServiceKeys = []string{iam.KeysByOrganizations}
 	}
 
 	if n%16 == 8 { // it has a secret

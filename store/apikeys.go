@@ -25,7 +25,8 @@ func (r *Reader) APIKeyByDigest(digest []byte) (iam.APIKey, bool) {
 
 // APIKeysOf returns the API keys, device passwords and SSH certificates of a user or a client, oldest first.
 func (r *Reader) APIKeysOf(owner iam.ID) []iam.APIKey {
-	return apiKeys.under(r, "api_keys_by_owner", owner[:], iam.MaxAPIKeys+iam.MaxDevicePasswords+iam.MaxSSHCertificates)
+	const most = iam.MaxKeysInRotation + iam.MaxDevicePasswords + iam.MaxSSHCertificates
+	return apiKeys.under(r, "api_keys_by_owner", owner[:], most)
 }
 
 // PutAPIKey writes an API key.

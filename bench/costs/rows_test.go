@@ -67,6 +67,7 @@ var ownRows = []row{
 	{route: "POST /factors/totp", as: newcomer},
 	{route: "POST /factors/passkeys/options", as: newcomer},
 	{route: "POST /api-keys", as: newcomer, body: newAPIKey},
+	{route: "POST /api-keys/{key_id}/rotate", as: newcomer, body: `{}`},
 	{route: "DELETE /api-keys/{key_id}", as: newcomer},
 }
 
@@ -105,6 +106,7 @@ var userRows = []row{
 	{route: "POST /admin/users/{id}/setup-link", body: `{}`},
 	{route: "DELETE /admin/users/{id}/setup-link", after: "POST /admin/users/{id}/setup-link"},
 	{route: "POST /admin/users/{id}/api-keys", body: newAPIKey},
+	{route: "POST /admin/users/{id}/api-keys/{key_id}/rotate", body: `{}`},
 	{route: "POST /admin/users/{id}/device-passwords", body: `{"name":"Phone","client_id":"nas"}`},
 }
 
@@ -143,6 +145,7 @@ var accessRows = []row{
 	{route: "POST /admin/clients/{id}/lock-down", id: newOne},
 	{route: "POST /admin/clients/{id}/rotate-secret", body: `{}`},
 	{route: "POST /admin/clients/{id}/api-keys", body: newAPIKey},
+	{route: "POST /admin/clients/{id}/api-keys/{key_id}/rotate", body: `{}`},
 	{route: "PUT /admin/clients/{id}/look", body: `{"color":"#284ea7"}`},
 	{route: "POST /admin/organizations", body: `{"name":"customer-$n"}`},
 	{route: "PATCH /admin/organizations/{id}", body: `{"title":"Changed $n"}`},

@@ -42,6 +42,24 @@ func (a *API) apiKeyRoutes() []engine.Route {
 			},
 		},
 		{
+			Method:     "POST",
+			Path:       "/api-keys/{key_id}/rotate",
+			Handle:     engine.Handle(a.rotateAPIKey),
+			Permission: iam.ScopeWriteProfile,
+			Body:       engine.BodyJSON,
+			Created:    true,
+			Revokes:    true,
+			Doc: engine.Doc{
+				Tag:     "Account",
+				Summary: "Rotate an API key",
+				ID:      "rotateAPIKey",
+				Success: "The new key, whose secret is shown only once.",
+				InPath:  "The `id` of the old key.",
+				Text:    freshLogin,
+				Fails:   []iam.Code{iam.InsufficientLogin, iam.Conflict},
+			},
+		},
+		{
 			Method:       "DELETE",
 			Path:         "/api-keys/{key_id}",
 			Handle:       engine.Handle(a.revokeAPIKey),
@@ -70,6 +88,14 @@ func (a *API) createAPIKey(ctx context.Context, x *engine.Exchange, r api.APIKey
 		return api.APIKey{}, err
 	}
 	return render.NewAPIKey(ctx, x, a.OAuth, oauth.KeyRequest{Owner: owner.ID, Caller: owner.Session}, r)
+}
+
+func (a *API) rotateAPIKey(ctx context.Context, x *engine.Exchange, r api.APIKeyRotation) (api.APIKey, error) {
+	owner := a.owner(x)
+	if err := a.Accounts.MayChangeFactors(ctx, owner); err != nil {
+		return api.APIKey{}, err
+	}
+	return render.RotatedAPIKey(ctx, x, a.OAuth, oauth.KeyRotation{Owner: owner.ID, Caller: owner.Session}, r)
 }
 
 func (a *API) revokeAPIKey(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {

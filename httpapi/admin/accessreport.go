@@ -44,6 +44,7 @@ var rightQuery = []engine.Parameter{
 }
 
 var keyFilterQuery = []engine.Parameter{
+	{Name: "id", Text: "Only the key with this ID, to find its owner.", Schema: isText},
 	{Name: "scope", Text: "Only keys that were given this scope.", Schema: isText},
 	{Name: "application", Text: "Only people's keys for the application with this `client_id`.", Schema: isText},
 	{Name: "organization", Text: "Only keys whose owners belong to this organization.", Schema: isText},
@@ -226,6 +227,12 @@ func parseKeyFilter(x *engine.Exchange) (accessreport.KeyFilter, error) {
 	f := accessreport.KeyFilter{Scope: x.Query("scope"), Application: x.Query("application"), Organization: x.Query("organization")}
 	if f.Application == "" && x.HTTP.QueryArgs().Has("application") {
 		return f, iam.UnknownReference("application", "client")
+	}
+
+	if text := x.Query("id"); text != "" {
+		if f.ID, _ = iam.ParseID(text); f.ID.IsZero() {
+			return f, iam.Invalid("id", "must be the ID of an API key")
+		}
 	}
 
 	if text := x.Query("unused_days"); text != "" {

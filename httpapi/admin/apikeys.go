@@ -14,13 +14,15 @@ import (
 
 func (a *API) apiKeyRoutes() []engine.Route {
 	const listed, created, revoked = "All keys, without their secrets.", "The key, whose secret is shown only once.", "The key is revoked on all nodes."
+	const rotated = "The new key, whose secret is shown only once."
 	conflict := []iam.Code{iam.Conflict}
 	return []engine.Route{
 		{
-			Method:     "GET",
-			Path:       "/users/{id}/api-keys",
-			Handle:     engine.Handle(a.userAPIKeys),
-			Permission: iam.ScopeReadUsers,
+			Method:             "GET",
+			Path:               "/users/{id}/api-keys",
+			Handle:             engine.Handle(a.userAPIKeys),
+			Permission:         iam.ScopeReadUsers,
+			OrganizationAdmins: true,
 			Doc: engine.Doc{
 				Tag:     "Users",
 				Summary: "List the API keys of a user",
@@ -30,12 +32,13 @@ func (a *API) apiKeyRoutes() []engine.Route {
 			},
 		},
 		{
-			Method:  "POST",
-			Path:    "/users/{id}/api-keys",
-			Handle:  engine.Handle(a.createUserAPIKey),
-			Action:  access.CreateUserKey,
-			Body:    engine.BodyJSON,
-			Created: true,
+			Method:             "POST",
+			Path:               "/users/{id}/api-keys",
+			Handle:             engine.Handle(a.createUserAPIKey),
+			Action:             access.CreateUserKey,
+			Body:               engine.BodyJSON,
+			Created:            true,
+			OrganizationAdmins: true,
 			Doc: engine.Doc{
 				Tag:     "Users",
 				Summary: "Create an API key for a user",
@@ -47,11 +50,30 @@ func (a *API) apiKeyRoutes() []engine.Route {
 			},
 		},
 		{
-			Method:  "DELETE",
-			Path:    "/users/{id}/api-keys/{key_id}",
-			Handle:  engine.Handle(a.revokeUserAPIKey),
-			Action:  access.RevokeUserKey,
-			Revokes: true,
+			Method:             "POST",
+			Path:               "/users/{id}/api-keys/{key_id}/rotate",
+			Handle:             engine.Handle(a.rotateUserAPIKey),
+			Action:             access.CreateUserKey,
+			Body:               engine.BodyJSON,
+			Created:            true,
+			Revokes:            true,
+			OrganizationAdmins: true,
+			Doc: engine.Doc{
+				Tag:     "Users",
+				Summary: "Rotate an API key of a user",
+				ID:      "rotateUserAPIKey",
+				Success: rotated,
+				InPath:  "`id` is the ID of the user, and `key_id` is the ID of the old key.",
+				Fails:   conflict,
+			},
+		},
+		{
+			Method:             "DELETE",
+			Path:               "/users/{id}/api-keys/{key_id}",
+			Handle:             engine.Handle(a.revokeUserAPIKey),
+			Action:             access.RevokeUserKey,
+			Revokes:            true,
+			OrganizationAdmins: true,
 			Doc: engine.Doc{
 				Tag:     "Users",
 				Summary: "Revoke an API key of a user",
@@ -91,6 +113,23 @@ func (a *API) apiKeyRoutes() []engine.Route {
 			},
 		},
 		{
+			Method:  "POST",
+			Path:    "/clients/{id}/api-keys/{key_id}/rotate",
+			Handle:  engine.Handle(a.rotateClientAPIKey),
+			Action:  access.CreateClientKey,
+			Body:    engine.BodyJSON,
+			Created: true,
+			Revokes: true,
+			Doc: engine.Doc{
+				Tag:     "Clients",
+				Summary: "Rotate an API key of a service",
+				ID:      "rotateClientAPIKey",
+				Success: rotated,
+				InPath:  "`id` is the `client_id`, and `key_id` is the ID of the old key.",
+				Fails:   conflict,
+			},
+		},
+		{
 			Method:  "DELETE",
 			Path:    "/clients/{id}/api-keys/{key_id}",
 			Handle:  engine.Handle(a.revokeClientAPIKey),
@@ -108,9 +147,12 @@ func (a *API) apiKeyRoutes() []engine.Route {
 }
 
 func (a *API) userAPIKeys(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.APIKeys, error) {
-	user, err := a.Accounts.Person(ctx, x.Key("id"))
+	user, err := a.Accounts.PersonSeenBy(ctx, by(x), x.Key("id"))
 	if err != nil {
 		return api.APIKeys{}, err
+	}
+	if x.ByOrganizationAdmin() && !user.Robot {
+		return api.APIKeys{}, iam.Errorf(iam.Forbidden, "An organization's administrators see only the keys of its robots.")
 	}
 	return render.APIKeys(a.OAuth, user.ID)
 }
@@ -121,6 +163,14 @@ func (a *API) createUserAPIKey(ctx context.Context, x *engine.Exchange, r api.AP
 		return api.APIKey{}, err
 	}
 	return render.NewAPIKey(ctx, x, a.OAuth, oauth.KeyRequest{Owner: user.ID}, r)
+}
+
+func (a *API) rotateUserAPIKey(ctx context.Context, x *engine.Exchange, r api.APIKeyRotation) (api.APIKey, error) {
+	user, err := a.Accounts.Managed(ctx, accounts.Target{Ref: x.Key("id"), By: by(x)}, x.Route.Action)
+	if err != nil {
+		return api.APIKey{}, err
+	}
+	return render.RotatedAPIKey(ctx, x, a.OAuth, oauth.KeyRotation{Owner: user.ID}, r)
 }
 
 func (a *API) revokeUserAPIKey(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {
@@ -145,6 +195,14 @@ func (a *API) createClientAPIKey(ctx context.Context, x *engine.Exchange, r api.
 		return api.APIKey{}, err
 	}
 	return render.NewAPIKey(ctx, x, a.OAuth, oauth.KeyRequest{Owner: client.ID, Service: true}, r)
+}
+
+func (a *API) rotateClientAPIKey(ctx context.Context, x *engine.Exchange, r api.APIKeyRotation) (api.APIKey, error) {
+	client, err := a.Resources.ManagedClient(ctx, x.Caller.Permissions(), x.Route.Action, x.Key("id"))
+	if err != nil {
+		return api.APIKey{}, err
+	}
+	return render.RotatedAPIKey(ctx, x, a.OAuth, oauth.KeyRotation{Owner: client.ID}, r)
 }
 
 func (a *API) revokeClientAPIKey(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 )
@@ -38,6 +39,9 @@ func (x *Exchange) Authorization() (scheme, value []byte, err error) {
 	if len(all) == 0 && x.Route.FormToken {
 		return x.formToken()
 	}
+	if len(all) == 0 && x.api != "" {
+		return x.keyInHeader()
+	}
 	if len(all) == 0 {
 		return nil, nil, nil
 	}
@@ -57,6 +61,23 @@ func (x *Exchange) Authorization() (scheme, value []byte, err error) {
 
 // keyScheme is the scheme with which the users of Django REST framework send their API keys.
 const keyScheme = "Token"
+
+// keyInHeader returns the API key that the caller of an API has sent in X-API-Key or apikey, as a bearer token.
+func (x *Exchange) keyInHeader() (scheme, value []byte, err error) {
+	for _, name := range [...]string{"X-Api-Key", "Apikey"} {
+		for _, sent := range x.HTTP.Request.Header.PeekAll(name) {
+			if value != nil && !bytes.Equal(value, sent) { // the API might read the one that was not checked
+				return nil, nil, iam.Errorf(iam.InvalidRequest, "The request has different keys in X-API-Key or apikey. Send only one.")
+			}
+			value = sent
+		}
+	}
+
+	if !secret.MayBeAPIKey(value) {
+		return nil, nil, nil
+	}
+	return bearer, value, nil
+}
 
 // isEmptyBasic recognizes Basic credentials with neither an ID nor a secret. Swagger UI sends them if both fields are left blank.
 func isEmptyBasic(header []byte) bool {
@@ -192,6 +213,10 @@ func (x *Exchange) NoCredentials() error {
 	if x.cookieOnly {
 		return iam.Errorf(iam.Unauthorized, "This website needs its sign-in cookie, even with a bearer token. "+
 			"Sign in to the website in a browser, and send the cookie with each request.")
+	}
+	if x.api != "" {
+		return iam.Errorf(iam.Unauthorized, "An access token or an API key is needed. Send it as a bearer token in the "+
+			"Authorization header. A request without that header can have an API key in X-API-Key.")
 	}
 	if x.Route.Auth == ClientOrBearer {
 		return iam.Errorf(iam.Unauthorized, "You must authenticate. Send your client_id and client_secret with HTTP Basic. "+

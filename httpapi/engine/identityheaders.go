@@ -40,7 +40,7 @@ func isIdentityHeader(name []byte) bool {
 	letters := foldName(&room, name)
 	switch string(letters) {
 	case "xauthsubject", "xauthtype", "xauthclientid", "xauthusername", "xauthusernameencoded", "xauthscope", "xauthroles",
-		"xauthorgid", "xauthorgname", "xauthrobot":
+		"xauthorgid", "xauthorgname", "xauthrobot", "xauthkeyid":
 		return true
 	}
 	return len(letters) >= len(claim) && string(letters[:len(claim)]) == claim

@@ -28,6 +28,7 @@ type plainHead struct {
 const (
 	fieldHost = iota
 	fieldAuthorization
+	fieldAPIKey
 	fieldContentType
 	fieldContentLength
 	fieldAccept
@@ -59,6 +60,8 @@ func plainField(name []byte) int {
 		return fieldHost
 	case "authorization":
 		return fieldAuthorization
+	case "x-api-key", "apikey":
+		return fieldAPIKey
 	case "content-type":
 		return fieldContentType
 	case "content-length":

@@ -46,6 +46,7 @@ type Plain struct {
 	view         *view.View
 	oauth        *oauth.Service
 	inactive     []inactiveToken
+	apiKey       []byte // see Exchange.keyInHeader
 	cookie       []byte
 	cookieParser fasthttp.RequestHeader
 
@@ -79,7 +80,15 @@ func (p *Plain) IdentifyBearer() bool {
 			return false
 		}
 	}
+	return p.identifyBy(token)
+}
 
+// IdentifyKeyInHeader is IdentifyBearer for the caller of an API who sends a key without an Authorization header.
+func (p *Plain) IdentifyKeyInHeader() bool {
+	return p.Authorization == nil && secret.MayBeAPIKey(p.apiKey) && p.identifyBy(p.apiKey)
+}
+
+func (p *Plain) identifyBy(token []byte) bool {
 	claims, foreign := p.view.VerifyKnown(token, p.Now)
 	p.Caller = oauth.Caller{Claims: claims, Foreign: foreign}
 	return claims != nil && claims.Binding == (iam.Binding{})
@@ -185,6 +194,7 @@ func (p *Plain) setRequest(head *plainHead, body []byte) {
 	p.ContentType = head.values[fieldContentType]
 	p.Accept = head.values[fieldAccept]
 	p.Authorization = head.values[fieldAuthorization]
+	p.apiKey = head.values[fieldAPIKey]
 	p.Origin = head.values[fieldOrigin]
 	p.cookie = head.values[fieldCookie]
 	p.ForwardedHost = head.values[fieldForwardedHost]

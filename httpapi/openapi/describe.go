@@ -166,6 +166,7 @@ var sharedHeaders = map[string]engine.Object{
 	"X-Auth-Roles":            {{"description", "The person's roles, separated by spaces, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "user"}},
 	"X-Auth-Robot":            {{"description", "`true` for a robot's API key, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "true"}},
 	"X-Auth-Org-Id":           {{"description", "The ID of the person's organization, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
+	"X-Auth-Key-Id":           {{"description", "The ID of the caller's API key, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
 	"X-Auth-Org-Name":         {{"description", "The name of the person's organization, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "acme"}},
 	"Retry-After":             {{"description", "Seconds to wait before trying again."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 12}},
 	"ETag":                    {{"description", "The version of the resource. Send this value in `If-Match` or `If-None-Match`."}, {"schema", engine.Object{{"type", "string"}}}, {"example", `"` + engine.SampleID + `-2s"`}},

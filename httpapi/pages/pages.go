@@ -80,6 +80,7 @@ func (a *API) Routes() []engine.Route {
 	both(hosted.PathInvite, a.Site.SignedIn(a.Site.Invite))
 	costly(hosted.PathPeople, a.Site.SignedIn(a.Site.People)) // it searches the users
 	costly(hosted.PathPerson, a.Site.SignedIn(a.Site.Person)) // it searches the audit log
+	costly(hosted.PathRobot, a.Site.SignedIn(a.Site.Robot))   // it reads all clients
 	both(hosted.PathRequest, a.Site.SignedIn(a.Site.AskForAccess))
 	both(hosted.PathAccount, a.Site.SignedIn(a.Site.Account))
 	both(hosted.PathApp, a.Site.SignedIn(a.Site.App))

@@ -17,6 +17,8 @@ func APIKey(k iam.APIKey) api.APIKey {
 		Scopes:    append([]string{}, k.Scope...),
 		CreatedAt: k.CreatedAt.Std(),
 		ExpiresAt: k.ExpiresAt.Std(),
+		LastFour:  k.LastFour,
+		Rotated:   k.Rotated,
 	}
 	if !k.Service {
 		out.Application = k.ClientID
@@ -43,6 +45,23 @@ func APIKeys(s *oauth.Service, owner iam.ID) (api.APIKeys, error) {
 func NewAPIKey(ctx context.Context, x *engine.Exchange, s *oauth.Service, of oauth.KeyRequest, r api.APIKeyRequest) (api.APIKey, error) {
 	of.Name, of.Application, of.Scope, of.Days = r.Name, r.Application, r.Scopes, r.ExpiresInDays
 	k, secret, err := s.CreateAPIKey(ctx, x.Origin(), of)
+	x.Reflects(k.Index)
+	out := APIKey(k)
+	out.Key = secret
+	return out, err
+}
+
+// RotatedAPIKey rotates the key of of.Owner that the path parameter key_id names, and returns its successor with the secret.
+func RotatedAPIKey(
+	ctx context.Context, x *engine.Exchange, s *oauth.Service, of oauth.KeyRotation, r api.APIKeyRotation,
+) (api.APIKey, error) {
+	of.KeyID = x.Key("key_id")
+	of.GraceSeconds = int64(iam.APIKeyGrace.Seconds())
+	if r.GraceSeconds != nil {
+		of.GraceSeconds = *r.GraceSeconds
+	}
+
+	k, secret, err := s.RotateAPIKey(ctx, x.Origin(), of)
 	x.Reflects(k.Index)
 	out := APIKey(k)
 	out.Key = secret

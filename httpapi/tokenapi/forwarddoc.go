@@ -19,9 +19,11 @@ func verifyDoc() engine.Doc {
 			"`X-Auth-Type`, `X-Auth-Client-Id`, `X-Auth-Username` in UTF-8, `X-Auth-Username-Encoded` with " +
 			"percent-encoding, `X-Auth-Scope`, `X-Auth-Roles`, `X-Auth-Org-Id` and `X-Auth-Org-Name`. " +
 			"`X-Auth-Robot` is `true` for a robot's API key. " +
+			"`X-Auth-Key-Id` has the ID of the caller's API key. " +
 			"Each custom claim of the protected application is in a header `X-Auth-Claim-NAME`, percent-encoded.\n\n" +
 			"If the application is an API, its `routes` say which scope each method and path needs. Keystone then " +
-			"accepts no cookie and never redirects. The header `X-Auth-Claims` has all of the API's claims as JSON.\n\n" +
+			"accepts no cookie and never redirects. The header `X-Auth-Claims` has all of the API's claims as JSON. " +
+			"A request without an Authorization header can have an API key in `X-API-Key` or `apikey`.\n\n" +
 			"If a header has no room for all values, its last value is `(truncated)`.\n\n" +
 			"The response has no body if the proxy would not read it, so that the proxy can keep its connection: " +
 			"with `mode=check`, and for a success with `mode=forward`. Without a mode, a success has no body if " +
@@ -39,7 +41,7 @@ func verifyDoc() engine.Doc {
 		Query: verifyParameters(),
 		Headers: []string{
 			"X-Auth-Subject", "X-Auth-Type", "X-Auth-Client-Id", "X-Auth-Username", "X-Auth-Username-Encoded",
-			"X-Auth-Scope", "X-Auth-Roles", "X-Auth-Org-Id", "X-Auth-Org-Name", "X-Auth-Robot",
+			"X-Auth-Scope", "X-Auth-Roles", "X-Auth-Org-Id", "X-Auth-Org-Name", "X-Auth-Robot", "X-Auth-Key-Id",
 		},
 		Fails: []iam.Code{iam.InsufficientScope, iam.Forbidden, iam.RateLimitExceeded, iam.InvalidRequest},
 	}

@@ -19,6 +19,12 @@ func appendIdentityHeaders(dst []byte, c *token.Claims, kib int) (_ []byte, isCu
 	dst = appendHeader(dst, "X-Auth-Org-Id: ", c.Organization.ID)
 	dst = appendHeader(dst, "X-Auth-Org-Name: ", c.Organization.Name)
 
+	var keyID string
+	if c.APIKey {
+		keyID = c.ID
+	}
+	dst = appendHeader(dst, "X-Auth-Key-Id: ", keyID)
+
 	dst = claims.AppendPercentEncoded(append(dst, "X-Auth-Username-Encoded: "...), c.Username)
 	dst, scopes := claims.AppendNames(append(dst, "\r\nX-Auth-Scope: "...), c.Scope, kib)
 	dst, roles := claims.AppendNames(append(dst, "\r\nX-Auth-Roles: "...), c.Roles, kib)

@@ -39,7 +39,11 @@ func (a *API) verifyShort(p *engine.Plain) bool {
 	}
 
 	if api := a.findAPI(&q); api != nil {
-		return q.isOpenAt(api) || (q.hasToken && p.IdentifyBearer() && a.renderVerified(p, &q))
+		if q.isOpenAt(api) {
+			return true
+		}
+		isIdentified := (q.hasToken && p.IdentifyBearer()) || p.IdentifyKeyInHeader()
+		return isIdentified && a.renderVerified(p, &q)
 	}
 
 	app := a.findWebsiteApp(&q)

@@ -186,15 +186,29 @@ func checkTakesAPIKeys(c *iam.Client, service bool) error {
 	case c == nil:
 		return nil
 	case !service && (!c.Active || c.ThirdParty || c.SAML != nil || (c.Protocol != "" && !c.IsAPI())):
-		// Any user can cause this refusal, so it must not reveal whether the client exists.
-		return iam.Invalid("application", "must be the client_id of an enabled API or application. "+
-			"API keys don't work with third-party applications, or with applications that use SAML, LDAP or RADIUS")
+		return takesNoKeys()
 	case !c.Active:
 		return iam.Errorf(iam.Conflict, "The client is disabled.")
 	case service && (c.Type != iam.Confidential || !c.AllowsGrant(iam.GrantClientCredentials)):
 		return iam.Errorf(iam.Conflict, "Only a confidential client with the grant client_credentials can have API keys.")
 	case c.BoundTokens || c.CertBound:
 		return iam.Errorf(iam.Conflict, "This client can't have API keys. Its tokens must be bound to a key or a certificate, and API keys do not support that binding.")
+	}
+	return nil
+}
+
+// takesNoKeys is a refusal that any user can cause, so it must not reveal whether the client exists.
+func takesNoKeys() error {
+	return iam.Invalid("application", "must be the client_id of an enabled API or application. "+
+		"API keys don't work with third-party applications, with applications that use SAML, LDAP or RADIUS, "+
+		"or with an API whose keys only administrators create")
+}
+
+// CheckSelfServiceKey refuses a new key for an API that does not let this kind of maker create keys. maker is
+// iam.KeysByPeople or iam.KeysByOrganizations. client may be nil.
+func CheckSelfServiceKey(client *iam.Client, maker string) error {
+	if client != nil && client.IsAPI() && !slices.Contains(client.SelfServiceKeys, maker) {
+		return takesNoKeys()
 	}
 	return nil
 }

@@ -44,6 +44,8 @@ func init() {
 		RevokeSetupLink: {administrators, []check{agentShutsOut}},
 		CreateSetupCode: {administrators, opensAccount},
 		RemoveFactors:   {administrators, opensAccount},
+		CreateUserKey:   {administrators, []check{agentManagesRobot, agentOpens}},
+		RevokeUserKey:   {administrators, []check{agentManagesRobot, agentShutsOut}},
 
 		CreateGroup:     {checks: []check{agentChangesGroup}},
 		UpdateGroup:     {checks: []check{agentChangesGroup}},
@@ -141,17 +143,33 @@ func agentShutsOut(a *Actor, t Target) *obstacle {
 	return agentLeavesProtected(a, t)
 }
 
+func agentManagesRobot(_ *Actor, t Target) *obstacle {
+	return beyondAgentIf(!t.user.Robot, "organizations manage only the keys of their robots")
+}
+
 // agentOpens is for actions after which the agent could sign in as the person, or which give the account's access back.
 func agentOpens(a *Actor, t Target) *obstacle {
 	u := t.user
-	hasOtherAccess := slices.ContainsFunc(slices.Concat(u.Roles, u.Groups), a.isForeignMembership)
 	isShutOut := u.Hold == iam.HoldLockedDown || u.LockedUntil == iam.LockedByAdministrator
 
 	return cmp.Or(
 		agentLeavesProtected(a, t),
+		a.obstacleOfForeignAccess(u),
+		beyondAgentIf(isShutOut, "an administrator of this service has locked the account"),
+	)
+}
+
+// obstacleOfForeignAccess refuses a person who has access that is not the organization's. Whatever a robot was given is
+// meant for its organization.
+func (a *Actor) obstacleOfForeignAccess(u iam.User) *obstacle {
+	if u.Robot {
+		return nil
+	}
+
+	hasOtherAccess := slices.ContainsFunc(slices.Concat(u.Roles, u.Groups), a.isForeignMembership)
+	return cmp.Or(
 		beyondAgentIf(hasOtherAccess, "the account has a role or a group that is not your organization's"),
 		a.obstacleOfForeignClaim(u),
-		beyondAgentIf(isShutOut, "an administrator of this service has locked the account"),
 	)
 }
 

@@ -91,6 +91,9 @@ var clientEffects = []struct {
 	}},
 	{"add paths to the field \"open_paths\". Anybody can reach those paths without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
 	{"set the field \"routes\". That field decides which scopes people need at an API", iam.ChangesRoutes},
+	{"let people or organizations create keys for an API (the field \"self_service_keys\")", func(old, next *iam.Client) bool {
+		return len(iam.Without(next.SelfServiceKeys, old.SelfServiceKeys)) > 0
+	}},
 	{"stop requiring a second factor for an application (the field \"second_factor\")", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
 	{"set the field \"claims\". That field decides what people may do in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)

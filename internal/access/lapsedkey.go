@@ -28,6 +28,7 @@ func ServiceKeyLapsed(m Moment, k iam.APIKey) bool {
 
 	wasIdle := k.ExpiresAt.Sub(k.LastUsed) > idleKeyAge
 	return !slices.ContainsFunc(APIKeysOf(m, k.Owner), func(other iam.APIKey) bool {
-		return other.Index > k.Index && (wasIdle || other.CreatedAt > k.LastUsed)
+		hasTakenOver := other.CreatedAt > k.LastUsed || (k.Rotated && other.LastUsed != 0)
+		return other.Index > k.Index && (wasIdle || hasTakenOver)
 	})
 }

@@ -24,6 +24,12 @@ const CheckingAudience = ownURNs + "introspection"
 // verifies signatures can't ask. Keystone removes it again, and applies the API's rules at each check.
 const RefusedAudience = ownURNs + "refused:"
 
+// The entries of Client.SelfServiceKeys.
+const (
+	KeysByPeople        = "people"        // for themselves
+	KeysByOrganizations = "organizations" // their administrators, for their robots
+)
+
 // IsAPI tells whether the client is an API.
 func (s *SignIn) IsAPI() bool { return s.Protocol == ProtocolAPI }
 
@@ -63,5 +69,15 @@ func (c Client) checkAPI() error {
 		when(len(c.RoleNames) > 0, "role_names", mapInstead),
 		when(slices.ContainsFunc(c.Claims, isReserved), "claims", "must not use the reserved names %s, %s and %s",
 			ProviderClaim, OrgIDClaim, OrgNameClaim),
+	)
+}
+
+func (c Client) checkSelfServiceKeys() error {
+	const field = "self_service_keys"
+	isUnknown := func(maker string) bool { return maker != KeysByPeople && maker != KeysByOrganizations }
+	return cmp.Or(
+		when(len(c.SelfServiceKeys) > 0 && !c.IsAPI(), field, "can be set only for an API"),
+		when(len(c.SelfServiceKeys) > 2 || slices.ContainsFunc(c.SelfServiceKeys, isUnknown), field,
+			"must list %q, %q or both", KeysByPeople, KeysByOrganizations),
 	)
 }

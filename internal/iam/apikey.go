@@ -11,6 +11,10 @@ const (
 	MaxAPIKeyScopes = 100
 	APIKeyDays      = 90 // unless somebody asks for another lifetime
 	MaxAPIKeyDays   = 730
+	// MaxKeysInRotation leaves each key room for its successor.
+	MaxKeysInRotation = 2 * MaxAPIKeys
+	// APIKeyGrace is how long a rotated key keeps working, unless somebody asks for another time.
+	APIKeyGrace = 24 * time.Hour
 )
 
 // APIKey is a long-lived secret that a script sends where others send an access token. Only its digest is stored.
@@ -28,6 +32,11 @@ type APIKey struct {
 	ExpiresAt Time     `cbor:"9,keyasint"`
 	LastUsed  Time     `cbor:"10,keyasint,omitempty"`
 	Index     uint64   `cbor:"11,keyasint"` // of the log entry that made it
+
+	// LastFour is the end of the secret, by which people recognize the key. It is "" for imported and older keys.
+	LastFour string `cbor:"1950,keyasint,omitempty" since:"13"`
+	// Rotated says that the key has a successor. Nothing may postpone its ExpiresAt.
+	Rotated bool `cbor:"1951,keyasint,omitempty" since:"13"`
 
 	// How the key's creator had signed in, as in Session. These fields are empty if an administrator created the key.
 

@@ -72,6 +72,9 @@ type Client struct {
 	// Routes of an API say which scopes its gateway requires. With routes, a request that matches none is refused.
 	Routes []Route `cbor:"371,keyasint,omitempty"`
 
+	// SelfServiceKeys says who besides administrators may create keys for an API: KeysByPeople, KeysByOrganizations.
+	SelfServiceKeys []string `cbor:"1950,keyasint,omitempty" since:"13"`
+
 	// WildcardRedirects allows redirect and logout URIs that end with /*, and stand for all pages below that path.
 	WildcardRedirects bool `cbor:"395,keyasint,omitempty"`
 	// WebOrigins are those whose scripts may call the OAuth endpoints with credentials.
@@ -168,6 +171,7 @@ func (c Client) Check() error {
 		c.checkAccessRules(),
 		c.checkOpenPaths(),
 		c.checkRoutes(),
+		c.checkSelfServiceKeys(),
 		c.checkWorkload(),
 		c.checkProtocol(),
 		c.checkRADIUS(),

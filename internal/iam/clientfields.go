@@ -162,6 +162,11 @@ var ClientFields = Fields[Client]{
 			narrowedBy(narrowRoutes),
 	},
 	{
+		// It decides only about new keys, so a shorter list takes no access away.
+		Go: "SelfServiceKeys", Name: "self_service_keys", Needs: guardsClient, By: editable,
+		Is: plainList(func(c *Client) *[]string { return &c.SelfServiceKeys }),
+	},
+	{
 		Go: "KeycloakTokens", Name: "keycloak_tokens", Needs: guardsClient, Audit: "client.keycloak_tokens_changed",
 		By: editable,
 		Is: plain(func(c *Client) *bool { return &c.KeycloakTokens }),

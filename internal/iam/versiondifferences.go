@@ -33,3 +33,9 @@ const RefusedRowsWithholdValues VersionRule = 13
 // ImportsFollowEachMembership means that an import applies only the source's additions and removals of roles and groups,
 // audits those of its newcomers, and knows second lists and partial lists.
 const ImportsFollowEachMembership VersionRule = 13
+
+// APIsChooseKeyMakers means that people and organizations create keys for an API only if its SelfServiceKeys name them.
+const APIsChooseKeyMakers VersionRule = 13
+
+// KeysKeepLastFour means that a new API key is stored with the end of its secret.
+const KeysKeepLastFour VersionRule = 13

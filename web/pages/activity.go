@@ -11,6 +11,7 @@ var eventTexts = map[string]func(*texts) string{
 	"api_key.created":              func(t *texts) string { return t.APIKeys.WasCreated },
 	"api_key.resumed":              func(t *texts) string { return t.KeyStates.WasResumed },
 	"api_key.revoked":              func(t *texts) string { return t.APIKeys.WasRevoked },
+	"api_key.rotated":              func(t *texts) string { return t.APIKeys.WasRotated },
 	"browser.ended":                func(t *texts) string { return t.Activity.SignedOut },
 	"login.succeeded":              func(t *texts) string { return t.Activity.SignedIn },
 	"browser.started":              func(t *texts) string { return t.Activity.SignedIn },

@@ -244,6 +244,8 @@ func (t *texts) sentence(f Fault) string {
 		return t.Secrets.TooOld
 	case APIKeyRefused:
 		return t.APIKeys.Refused
+	case APIKeyNotRotated:
+		return t.APIKeys.NotRotated
 	case DevicePasswordRefused:
 		return t.DevicePasswords.Refused
 	case DevicePasswordNeedsFactor:

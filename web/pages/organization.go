@@ -36,6 +36,7 @@ type People struct {
 	Search         string
 	Total          int
 	People         []ListedPerson
+	Robots         []ListedRobot
 	Previous, Next string // addresses of other pages of the list; "" = there is none
 	Invite         string // address of that page
 	Deleted        bool   // an account, a moment ago

@@ -334,6 +334,7 @@ var samples = []sample{
 			Form:         sent,
 			Organization: "Acme Ltd",
 			Total:        120,
+			Robots:       []ListedRobot{{Name: "acme-prod", URL: "/7", NextExpiry: now}, {Name: "acme-test", URL: "/8"}},
 			People: []ListedPerson{
 				{Person: lena, URL: "/1", Administrator: true},
 				{Person: Person{Username: "kim"}, URL: "/2", Disabled: true, Ends: now},
@@ -516,6 +517,19 @@ var samples = []sample{
 		Saved:     true,
 		SignIn:    "/login?again=1",
 	}, "changed sites-none sites-login"},
+	{"api-keys-robot", APIKeys{
+		Form:  sent,
+		Now:   now,
+		Back:  "/account/people",
+		Robot: "acme-prod",
+		All: []APIKey{
+			{ID: "1", Name: "Production", LastFour: "x7Qk", Application: "Payments", Expires: now, Rotated: true},
+			{ID: "2", Name: "Production", LastFour: "09aZ", Application: "Payments", Expires: now, MayRotate: true},
+			{ID: "3", Name: "Reports", Application: "Ledger", Expires: now, Paused: true},
+		},
+		APIs:   []Field{{Name: "Payments", Value: "payments"}},
+		Faults: []Fault{{Code: APIKeyNotRotated}},
+	}, "fault keys key-create rotate-key grace key-rotate keys-back"},
 	{"api-keys-later", APIKeys{
 		Form:    sent,
 		Revoked: true,

@@ -111,6 +111,10 @@ type texts struct {
 	APIKeys struct {
 		Title, Explain, Open, New, Ends, Name, Lifetime, Days, Application, NoApplication, Scopes, Create, Created string
 		Revoke, Revoked, Refused, Expires, Used, Unused, Closed, Again, WasCreated, WasRevoked, APIOrApplication   string
+		Rotate, RotateExplain, OldKey, Grace, AfterOneDay, AfterOneWeek, AtOnce, Rotated, NotRotated, WasRotated   string
+	}
+	Robots struct {
+		Title, Explain, KeysOf, Ends, Closed, NoKeys, NextExpiry string
 	}
 	Applications struct {
 		Title, None string
@@ -213,7 +217,7 @@ type texts struct {
 	}
 	OwnSites  ownSiteTexts
 	KeyStates struct {
-		Suspended, WasResumed, PasswordRemoved, Extend string
+		Suspended, Paused, WasResumed, PasswordRemoved, Extend string
 	}
 	Overview struct {
 		NoFactor, AddFactor, FactorFrom, SetUpFactor, SignInFactorFrom, ForgotWithoutMail, Passphrase, Join string

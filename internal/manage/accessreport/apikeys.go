@@ -7,6 +7,7 @@ import (
 
 // KeyFilter selects API keys. A zero field selects all.
 type KeyFilter struct {
+	ID           iam.ID
 	Scope        string   // which the key's own scopes grant
 	Application  string   // the client_id that a person's key is for
 	Organization string   // of the key's owner
@@ -36,6 +37,13 @@ func APIKeys(m access.Moment, f KeyFilter, p Page) (keys []iam.APIKey, next iam.
 			return false
 		}
 		return (organization.IsZero() || organizationOfOwner(m, k) == organization) && !access.APIKeyEnded(m, k)
+	}
+
+	if !f.ID.IsZero() {
+		if k, exists := r.APIKey(f.ID); exists && isSelected(k) {
+			keys = append(keys, k)
+		}
+		return keys, next, nil
 	}
 
 	read := func(p Page) []iam.APIKey { return r.APIKeys(p.After, p.Most) }

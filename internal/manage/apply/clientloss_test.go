@@ -113,6 +113,7 @@ var clientChanges = []struct{ field, client, change, says string }{
 	{"AndroidApps", "shop", `"android_apps":[{"package_name":"a.b","sha256_cert_fingerprints":["` + thumbprint + `"]}]`, ""},
 	{"AppleApps", "shop", `"apple_apps":[{"team_id":"ABCDE12345","bundle_id":"com.example.shop"}]`, ""},
 	{"PasskeyOrigins", "shop", `"passkey_origins":["https://shop.example"]`, ""},
+	{"SelfServiceKeys", "trades", `"self_service_keys":["people"]`, ""},
 	{"CacheLease", "trades", `"cache_lease":true`, ""},
 	{"AccessLifetime", "shop", `"access_token_lifetime":60`, ""},
 	{"RefreshLifetime", "shop", `"refresh_token_lifetime":3600`, ""},

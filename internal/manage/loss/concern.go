@@ -162,7 +162,7 @@ func dropSessionTerms(c *iam.Client) {
 	c.SessionsFrom, c.KeepSessions, c.AccessLifetime, c.RefreshLifetime = 0, false, 0, 0
 	c.RedirectURIs, c.LogoutURIs, c.BackchannelURI, c.WebOrigins, c.OpenPaths = nil, nil, "", nil, nil
 	c.Grants, c.Scopes, c.Asks, c.DefaultScopes, c.Audiences, c.Claims = nil, nil, nil, nil, nil, nil
-	c.RatePerMinute, c.RatePerHour, c.AllowedIPs, c.Routes = 0, 0, nil, nil
+	c.RatePerMinute, c.RatePerHour, c.AllowedIPs, c.Routes, c.SelfServiceKeys = 0, 0, nil, nil, nil
 	c.TokenFormat, c.TokenAlgorithm, c.IDAlgorithm, c.Trusted, c.CacheLease = "", "", "", false, false
 }
 

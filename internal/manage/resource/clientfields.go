@@ -50,6 +50,7 @@ func bindClient(d direction, spec *api.ClientSpec, details *api.ClientDetails, c
 	bindDetail(d, &spec.WebOrigins, &details.WebOrigins, &c.WebOrigins)
 	bindDetail(d, &spec.DefaultScopes, &details.DefaultScopes, &c.DefaultScopes)
 	bindDetail(d, &spec.CacheLease, &details.CacheLease, &c.CacheLease)
+	bindDetail(d, &spec.SelfServiceKeys, &details.SelfServiceKeys, &c.SelfServiceKeys)
 	bindDetail(d, &spec.KeepSessions, &details.KeepSessions, &c.KeepSessions)
 	bindDetail(d, &spec.SecondFactor, &details.SecondFactor, &c.SecondFactor)
 	bindDetail(d, &spec.KeycloakTokens, &details.KeycloakTokens, &c.KeycloakTokens)

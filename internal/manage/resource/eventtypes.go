@@ -42,7 +42,7 @@ func auditsOf[R any](fields iam.Fields[R]) (types []string) {
 const eventTypes = `
 	access.denied
 	access_request.approved access_request.created access_request.declined access_request.withdrawn
-	api_key.created api_key.resumed api_key.revoked api_key.updated
+	api_key.created api_key.resumed api_key.revoked api_key.rotated api_key.updated
 	app_certificate.issued app_certificate.renewed app_certificate.retired
 	audit.dropped audit.sequence_skipped audit.trimmed
 	authority.domain_added authority.saved

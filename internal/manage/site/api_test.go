@@ -58,6 +58,7 @@ func TestSiteEnablesPlaceholdersOnceItsClusterKnowsThem(t *testing.T) {
 
 	api := tradingAPI()
 	api.Routes = iam.ParseRoutes([]string{"GET /trades/{id}"})
+	api.SelfServiceKeys = []string{iam.KeysByPeople}
 	v.ashore.do(&fsm.CreateClient{Client: api})
 	var site iam.Site
 	v.ashore.view(func(r *store.Reader) { site, _ = r.SiteByName("ship7") })
@@ -69,6 +70,10 @@ func TestSiteEnablesPlaceholdersOnceItsClusterKnowsThem(t *testing.T) {
 		v.carryFeed()
 		v.ship.view(func(r *store.Reader) {
 			fed, exists := r.Client(api.ID)
+			if knowsMakers := len(fed.SelfServiceKeys) > 0; knowsMakers != isActive {
+				t.Errorf("the site knows who may create keys: %t", knowsMakers)
+			}
+
 			announced := readReport(r, iam.Center{}, iam.AuditPosition{}, 0).Report.Format
 			if !exists || fed.Active != isActive || announced != format {
 				t.Errorf("the site has the API: %t, enabled: %t, and announces format %d", exists, fed.Active, announced)

@@ -68,6 +68,16 @@ func disableAPIsWithPlaceholders(part iam.FeedPart) {
 	}
 }
 
+// dropSelfServiceKeys is for a site whose cluster can't store that field yet. The first feed after its upgrade brings it.
+func dropSelfServiceKeys(part iam.FeedPart) {
+	for i, c := range part.Changes {
+		if c.Client != nil && len(c.Client.Client.SelfServiceKeys) > 0 {
+			c.Client.Client.SelfServiceKeys = nil
+			part.Changes[i].Digest = nil
+		}
+	}
+}
+
 // needsOf returns the Needs of a row.
 func needsOf(c iam.FeedChange) (needs []string) {
 	for _, r := range restrictions {

@@ -152,6 +152,9 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 		if !f.State.CommandVersion().Has(iam.RoutesHavePlaceholders) {
 			disableAPIsWithPlaceholders(part)
 		}
+		if !f.State.CommandVersion().Has(iam.APIsChooseKeyMakers) {
+			dropSelfServiceKeys(part)
+		}
 		if err == nil {
 			_, err = f.State.Propose(ctx, o, &fsm.StageFeed{Upload: a.begin.Upload, IfVersion: a.begin.IfVersion, Part: part})
 		}

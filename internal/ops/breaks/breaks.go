@@ -30,6 +30,7 @@ type check func(Cluster) *Break
 // checks has the order of the release's page.
 var checks = []check{
 	routesHavePlaceholders,
+	apisChooseKeyMakers,
 	claimsReadValuesDifferently,
 }
 

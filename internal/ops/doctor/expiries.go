@@ -135,7 +135,7 @@ func keyExpiries(wanted func(*store.Reader, iam.APIKey) bool) func(*examination,
 	return func(e *examination, r *store.Reader) (all []expiry) {
 		m := access.Moment{State: r, Now: iam.TimeOf(e.now)}
 		r.EachExpiringAPIKey(m.Now, m.Now.Add(renewalNotice), func(k iam.APIKey) {
-			if !wanted(r, k) || access.APIKeyEnded(m, k) || access.APIKeySuspended(r, k) {
+			if !wanted(r, k) || k.Rotated || access.APIKeyEnded(m, k) || access.APIKeySuspended(r, k) {
 				return
 			}
 			if owner, stays := keyOwner(r, k); stays {

@@ -314,7 +314,8 @@ func (s *step) compareAPIKey(row store.RowChange) {
 		return // the application's suspension covers the key
 	}
 
-	s.compareOwned(iam.SlotAPIKey, was.Owner, was.ID, row.Data != nil, titleOfKey(was))
+	isKept := row.Data != nil && decode[iam.APIKey](s, row).Rotated == was.Rotated // a rotation ends the key too
+	s.compareOwned(iam.SlotAPIKey, was.Owner, was.ID, isKept, titleOfKey(was))
 }
 
 // compareStoredAPIKeys finds the keys that a rule has ended, such as the revocation of everything after a theft.

@@ -11,13 +11,18 @@ import (
 // navigationFor is the menu above the account pages, and nil for all others.
 func navigationFor(p pages.Page) *pages.Navigation {
 	n := pages.Navigation{Applications: PathApplications, Account: PathAccount, Profile: PathProfile, SignOut: PathSignOut}
-	switch p.(type) {
+	switch p := p.(type) {
 	case pages.Applications, pages.WiFi:
 		n.Current = PathApplications
 	case pages.AskForAccess:
 		n.Current = PathRequest
-	case pages.Account, pages.Activity, pages.ChangePassword, pages.APIKeys, pages.DevicePasswords, pages.SSH, pages.Sites, pages.SharedComputer:
+	case pages.Account, pages.Activity, pages.ChangePassword, pages.DevicePasswords, pages.SSH, pages.Sites, pages.SharedComputer:
 		n.Current = PathAccount
+	case pages.APIKeys:
+		n.Current = PathAccount
+		if p.Robot != "" {
+			n.Current = PathPeople
+		}
 	case pages.ManagedGroups, pages.ManagedGroup, pages.ConfirmGroupDeletion:
 		n.Current = PathGroups
 	case pages.People, pages.InvitePerson, pages.ManagedPerson, pages.CorrectPerson, pages.ConfirmTask:

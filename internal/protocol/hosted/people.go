@@ -109,6 +109,9 @@ func (s *Site) People(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 		for _, u := range found.Users {
 			page.People = append(page.People, listedPerson(m, a.organization, u))
 		}
+		if number == 1 && search == "" {
+			page.Robots = listedRobots(m, a.organization.ID)
+		}
 		return nil
 	}); err != nil {
 		return nil, err

@@ -106,6 +106,9 @@ func (s *Site) Person(ctx context.Context, q *Request, b *iam.Browser) (*Reply, 
 		return nil, err
 	}
 
+	if user.Robot {
+		return redirect(addressOfRobot(user.ID)), nil
+	}
 	if q.isPost() {
 		return s.carryOut(ctx, q, a, user, task)
 	}

@@ -66,7 +66,7 @@ func (s *Service) explainNotForAPI(c *token.Claims, api *iam.Client) (problem, r
 	client, known := s.View.Client(c.ClientID)
 	switch {
 	case c.APIKey && c.Type == token.TypeAccess:
-		return "The API key " + notFor, "Create a key for this API: on the account page, " +
+		return "The API key " + notFor, "Create a key for this API: on the account page if it offers the API, " +
 			"or with keystone api-key create NAME --user USER --application " + api.ClientID
 	case !known || client.IsAPI():
 		return "The token " + notFor, "Get a token through a client that lists this audience."

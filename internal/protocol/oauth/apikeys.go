@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
@@ -52,22 +53,64 @@ func (s *Service) CreateAPIKey(ctx context.Context, o fsm.Origin, r KeyRequest) 
 		return k, "", err
 	}
 
-	plain = secret.NewAPIKey()
-	digest := secret.DigestOf(plain)
-	k, err = s.proposeKey(ctx, o, r.RequestID, &fsm.CreateAPIKey{
+	return s.proposeAPIKey(ctx, o, r.RequestID, &fsm.CreateAPIKey{
 		Key: iam.APIKey{
-			ID:       iam.NewID(),
 			Owner:    r.Owner,
 			Service:  r.Service,
 			ClientID: r.Application,
 			Name:     strings.TrimSpace(r.Name),
-			Digest:   digest[:],
 			Scope:    r.Scope,
 		},
 		Days:   cmp.Or(r.Days, iam.APIKeyDays),
 		Caller: r.Caller,
 	})
-	if err != nil {
+}
+
+// KeyRotation asks for the successor of an API key. Whoever passes it on has checked that the caller may create keys
+// for the owner.
+type KeyRotation struct {
+	Owner, Caller, RequestID iam.ID // as in KeyRequest
+	KeyID                    string
+	GraceSeconds             int64
+}
+
+// RotateAPIKey returns a new key with the name, scopes, application and lifetime of an old one, and its secret.
+func (s *Service) RotateAPIKey(ctx context.Context, o fsm.Origin, r KeyRotation) (k iam.APIKey, plain string, err error) {
+	var old iam.APIKey
+	if err := s.State.ReadLatest(ctx, func(reader *store.Reader) error {
+		id, _ := iam.ParseID(r.KeyID) // no key has the zero id
+		if old, _ = reader.APIKey(id); old.Owner != r.Owner || old.Type() != iam.TypeAPIKey {
+			return iam.NoSuch("API key")
+		}
+		return nil
+	}); err != nil {
+		return k, "", err
+	}
+
+	const day = 24 * time.Hour
+	days := int64(old.ExpiresAt.Sub(old.CreatedAt).Round(day) / day)
+	return s.proposeAPIKey(ctx, o, r.RequestID, &fsm.CreateAPIKey{
+		Key:          iam.APIKey{Owner: old.Owner, Service: old.Service, ClientID: old.ClientID, Name: old.Name, Scope: old.Scope},
+		Days:         min(max(days, 1), iam.MaxAPIKeyDays),
+		Caller:       r.Caller,
+		Replaces:     old.ID,
+		GraceSeconds: r.GraceSeconds,
+	})
+}
+
+// proposeAPIKey gives the command's key its id and its secret, and stores it.
+func (s *Service) proposeAPIKey(
+	ctx context.Context, o fsm.Origin, requestID iam.ID, cmd *fsm.CreateAPIKey,
+) (k iam.APIKey, plain string, err error) {
+	plain = secret.NewAPIKey()
+	digest := secret.DigestOf(plain)
+	cmd.Key.ID = iam.NewID()
+	cmd.Key.Digest = digest[:]
+	if s.State.CommandVersion().Has(iam.KeysKeepLastFour) {
+		cmd.Key.LastFour = plain[len(plain)-4:]
+	}
+
+	if k, err = s.proposeKey(ctx, o, requestID, cmd); err != nil {
 		return k, "", err
 	}
 	return k, plain, nil
@@ -132,20 +175,30 @@ func (s *Service) keyRevocation(ctx context.Context, raw string) (fsm.Command, e
 	return &fsm.RevokeAPIKey{Owner: k.Owner, ID: k.ID}, nil
 }
 
-// KeyChoices are what a person can put into a key.
+// KeyChoices are what somebody can put into a key on the account pages.
 type KeyChoices struct {
 	Scopes       []string
 	APIs         []iam.Client
 	Applications []iam.Client
 }
 
-// KeyChoicesOf returns the scopes, APIs and applications for which somebody can make a key in their browser.
-func (s *Service) KeyChoicesOf(b iam.Browser) (c KeyChoices, err error) {
-	err = s.withSubject(b.UserID, func(r *store.Reader, subject *access.Subject) error {
+// KeyChoicesOf returns the scopes, APIs and applications for which somebody can make a key in their browser. The owner
+// is that person, or a robot of their organization.
+func (s *Service) KeyChoicesOf(b iam.Browser, owner iam.ID) (c KeyChoices, err error) {
+	maker := iam.KeysByPeople
+	if owner != b.UserID {
+		maker = iam.KeysByOrganizations
+	}
+
+	err = s.withSubject(owner, func(r *store.Reader, subject *access.Subject) error {
 		c.Scopes = access.Filter(subject.Scopes(), func(scope string) bool { return !iam.OpensKeystone(scope) || r.IsNamesakeScope(scope) })
 		r.ShareRows()
 		for _, app := range r.Clients(iam.ID{}, math.MaxInt) {
-			key := iam.APIKey{Owner: b.UserID, ClientID: app.ClientID, ACR: b.ACR}
+			if r.CommandVersion().Has(iam.APIsChooseKeyMakers) && access.CheckSelfServiceKey(&app, maker) != nil {
+				continue
+			}
+
+			key := iam.APIKey{Owner: owner, ClientID: app.ClientID, ACR: b.ACR}
 			isOffered := (app.IsAPI() || len(app.RedirectURIs) > 0) && access.AdmitAPIKey(s.moment(r), key) == nil
 			switch {
 			case isOffered && app.IsAPI():
@@ -157,6 +210,11 @@ func (s *Service) KeyChoicesOf(b iam.Browser) (c KeyChoices, err error) {
 		return nil
 	})
 	return c, err
+}
+
+// IsPaused tells whether a key that has not ended is refused at the moment.
+func (s *Service) IsPaused(r *store.Reader, k iam.APIKey) bool {
+	return access.AdmitAPIKey(s.moment(r), k) != nil
 }
 
 // recordKeyUses tells the cluster when this node last saw each API key. If that fails, a later use of the key makes up

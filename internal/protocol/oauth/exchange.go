@@ -3,6 +3,7 @@ package oauth
 import (
 	"context"
 
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
@@ -47,6 +48,11 @@ func (s *Service) source(ctx context.Context, r request) (*token.Claims, error) 
 	}
 
 	raw := []byte(e.Token)
+	if secret.LooksLikeAPIKey(raw) || s.View.HasAPIKey(raw) {
+		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token is an API key, and only access tokens can be exchanged. "+
+			"To call another API for the key's owner, use a service token and pass on the owner's ID.")
+	}
+
 	claims, err := s.View.VerifyFor(r.client, raw, s.Now())
 	if err != nil && s.View.Unheard(raw) {
 		if err := s.State.CatchUp(ctx); err != nil {

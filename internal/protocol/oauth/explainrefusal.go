@@ -1,9 +1,8 @@
 package oauth
 
 import (
-	"crypto/sha256"
-
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/state/view"
@@ -38,7 +37,7 @@ func subjectOfRefused(r *store.Reader, found view.Finding, raw []byte) (subject 
 	case found.Issued != nil:
 		return found.Issued.Subject
 	case found.Stage == view.StageKey:
-		digest := sha256.Sum256(raw)
+		digest := secret.DigestOfAPIKey(raw)
 		if key, exists := r.APIKeyByDigest(digest[:]); exists && key.Service {
 			return key.ClientID
 		} else if exists {

@@ -68,7 +68,8 @@ func (s *Service) ExplainToken(ctx context.Context, pasted, clientID string) (ou
 // pastedToken removes what people copy together with a token: the header's name and scheme, quotes and line breaks.
 func pastedToken(text string) string {
 	words := strings.Fields(strings.Trim(text, " \t\r\n\"'\ufeff"))
-	for len(words) > 1 && slices.Contains([]string{"authorization:", "bearer", "dpop", "token"}, strings.ToLower(words[0])) {
+	labels := []string{"authorization:", "x-api-key:", "apikey:", "bearer", "dpop", "token"}
+	for len(words) > 1 && slices.Contains(labels, strings.ToLower(words[0])) {
 		words = words[1:]
 	}
 	return strings.Join(words, "")
@@ -80,6 +81,12 @@ func (s *Service) verdictOn(m access.Moment, f view.Finding, reader *iam.Client,
 
 	switch f.Stage {
 	case view.StageSignature:
+		if wasImportedAsKey(m.State, raw) {
+			return tokenVerdict{
+				string(view.StageToken), "This imported API key has ended. It has expired, or was revoked in Keystone or at its source.",
+				"Create a new API key. An import does not bring this one back.",
+			}
+		}
 		return s.verdictOnFlaw(f.Flaw, token.UnverifiedClaims(raw))
 	case view.StageKey:
 		return verdictOnAPIKey(m, raw)
@@ -116,7 +123,7 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 	}
 
 	words := map[token.Flaw][2]string{
-		token.Malformed:      {"This is neither a JWT nor an API key.", "Check that you copied the whole token. A JWT has three parts with dots between them, and is at most 8 KiB long."},
+		token.Malformed:      {"This is neither a JWT nor an API key that this cluster has.", "Check that you copied the whole token. A JWT has three parts with dots between them, and is at most 8 KiB long."},
 		token.IsRefreshToken: {"This is a refresh token. It works only at the token endpoint.", "Send the access_token instead."},
 		token.NotAccessToken: {"Keystone signed this token, but it is an ID token or another token that gives no access.", "Send the access_token instead."},
 		token.UnknownKey: {
@@ -134,6 +141,13 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 	return tokenVerdict{string(flaw), words[0], words[1]}
 }
 
+// wasImportedAsKey asks the import's record, which outlasts the key.
+func wasImportedAsKey(r *store.Reader, raw string) bool {
+	digest := secret.DigestOfAPIKey([]byte(raw))
+	_, known := r.Imported(iam.ImportAPIKey, iam.ImportedKeyID(digest[:]))
+	return known
+}
+
 func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 	const createKey = "Create a new API key."
 	digest := secret.DigestOfAPIKey([]byte(raw))
@@ -142,9 +156,19 @@ func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 	case !exists && !secret.IsAPIKey(raw):
 		return tokenVerdict{string(token.Malformed), "This looks like an API key, but its checksum is wrong.", "Copy the whole key again."}
 	case !exists:
-		return tokenVerdict{"unknown_api_key", "This cluster has no such API key. It was revoked, has expired, or belongs to another cluster.", createKey}
+		return tokenVerdict{"unknown_api_key", "This cluster has no such API key. It was revoked or rotated, has expired, or belongs to another cluster.", createKey}
+	case k.ExpiresAt <= m.Now && k.Rotated:
+		return tokenVerdict{
+			string(token.Expired), "The API key was rotated, and its grace period ended at " + dateOf(k.ExpiresAt.Unix()) + ".",
+			"Use the key that has replaced it.",
+		}
 	case k.ExpiresAt <= m.Now:
 		return tokenVerdict{string(token.Expired), "The API key expired at " + dateOf(k.ExpiresAt.Unix()) + ".", createKey}
+	case access.APIKeyEnded(m, k) && m.State.IsRobot(k.Owner):
+		return tokenVerdict{
+			string(view.StageToken), "The robot's API key has ended. This happens, for example, when all credentials are revoked, " +
+				"or when its API is locked down or deleted.", createKey,
+		}
 	case access.APIKeyEnded(m, k):
 		return tokenVerdict{string(view.StageToken), "The API key was revoked automatically. This happens, for example, when its owner loses access to the application, " +
 			"or when a second factor becomes required.", "If the owner still has access or gets it back, create a new API key."}

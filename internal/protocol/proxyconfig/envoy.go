@@ -180,7 +180,13 @@ func (w *writer) envoyFilters() {
                         patterns:
                           - exact: x-forwarded-for
                           - exact: x-request-id
-                          - exact: traceparent
+                          - exact: traceparent`)
+
+		w.writeIf(s.API, `
+                          - exact: x-api-key
+                          - exact: apikey`)
+
+		w.write(`
                           - safe_regex: {regex: "x[^a-z0-9]auth[^a-z0-9].*"}
                           # Keystone must see the headers that can override a method or path.
                           - safe_regex: {regex: ".*(method|url|script|path).*"}

@@ -81,7 +81,7 @@ const (
 
 var identityHeaders = []string{
 	"X-Auth-Subject", "X-Auth-Type", "X-Auth-Client-Id", "X-Auth-Username", "X-Auth-Username-Encoded", "X-Auth-Scope", "X-Auth-Roles",
-	"X-Auth-Org-Id", "X-Auth-Org-Name", "X-Auth-Robot",
+	"X-Auth-Org-Id", "X-Auth-Org-Name", "X-Auth-Robot", "X-Auth-Key-Id",
 }
 
 func newPlan(o api.ProxyOptions, publicURL string, clients []iam.Client) (*plan, error) {

@@ -145,7 +145,7 @@ func (m *memory) assessKey(digest secret.Digest, now iam.Time) *knownKey {
 			Now:      now,
 			Settings: func() iam.Settings { return m.inForce },
 		}
-		if _, found = r.APIKey(row.ID); found && !access.APIKeyEnded(moment, row) && !access.APIKeySuspended(r, row) {
+		if row, found = r.APIKey(row.ID); found && !access.APIKeyEnded(moment, row) && !access.APIKeySuspended(r, row) {
 			if end := access.APIKeyGraceEnd(moment, row); end != 0 { // the answer is remembered until the key expires
 				row.ExpiresAt = min(row.ExpiresAt, end)
 			}

@@ -134,7 +134,7 @@ func (m *memory) take(c store.Change) (rebuild bool) {
 	case iam.User:
 		m.rights.userChanged(r, deleted)
 	case iam.APIKey:
-		if deleted {
+		if deleted || r.Rotated { // each use writes it too
 			m.rights.outdatePerson(r.Owner)
 		}
 	case iam.Link:

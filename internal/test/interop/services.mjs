@@ -1,8 +1,9 @@
 // Starts each service of the guide about access tokens, and calls it with good and bad ones.
 import { attempt, issuer, keystone, rotateKeys, start, stop, until } from './guide.mjs'
 
-function newCaller(name, audience) {
-  const { client_secret: secret } = JSON.parse(keystone('client', 'create', name, '--audience', audience, '--json'))
+function newCaller(name, ...audiences) {
+  const flags = audiences.flatMap((audience) => ['--audience', audience])
+  const { client_secret: secret } = JSON.parse(keystone('client', 'create', name, ...flags, '--json'))
   return { Authorization: `Basic ${btoa(`${name}:${secret}`)}` }
 }
 
@@ -25,7 +26,7 @@ async function answers(app, status, token) {
 
 export async function checkServices(apps) {
   try {
-    const caller = newCaller('caller', 'https://orders.example')
+    const caller = newCaller('caller', 'https://orders.example', 'https://orders-py.example', 'https://orders-go.example')
     const stranger = newCaller('stranger', 'https://other.example')
     await Promise.all(apps.map((app) => attempt([app], 'the installation', start)))
     await attempt(apps, 'a good token', async (app) => answers(app, 200, await tokenOf(caller)))

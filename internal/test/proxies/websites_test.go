@@ -62,7 +62,7 @@ func identityCannotBeForged(t *testing.T, s *stage) {
 	v, token := s.visitor(t, visitorIP).signIn(s.app, "alice"), "Bearer "+s.token(t, "alice")
 	for _, name := range []string{
 		"Subject", "Type", "Client-Id", "Username", "Username-Encoded", "Scope", "Roles", "Org-Id", "Org-Name",
-		"Robot", "Claim-Desk-No", "Claim-Unlisted",
+		"Robot", "Key-Id", "Claim-Desk-No", "Claim-Unlisted",
 	} {
 		name = "X-Auth-" + name
 		for _, spelled := range []string{

@@ -140,6 +140,8 @@ func accessFlags(f *pflag.FlagSet, o *api.ClientOptions) {
 	flags.StringArray(&o.Routes, "route", "for an API behind a gateway: the scope that a method and a path need, as in "+
 		`"GET /trades=read:trades"; can be repeated. The method can be *, and =SCOPE can be left out. A route covers `+
 		"everything below its path, and {id} matches any one segment. With routes, a request that matches none is refused")
+	flags.StringSlice(&o.SelfServiceKeys, "self-service-keys", "for an API: who besides your administrators may create its keys: "+
+		"people (for themselves), organizations (for their robots), or both, separated by a comma")
 	f.StringArray("claim", nil, `additional claim; can be repeated. To fill the claim from the user's data, write NAME=SOURCE, such as mail=email or policy=attributes.policy. `+
 		`For a fixed value, use JSON, such as 'tier={"value":"gold"}'`)
 
@@ -185,6 +187,7 @@ func accessRows(o api.ClientOptions) (rows []table.Row) {
 		{"insecure redirects", map[bool]string{true: "allowed"}[o.AllowInsecureRedirects.Value]},
 		{"open paths", strings.Join(o.OpenPaths.Value, "\n")},
 		{"routes", strings.Join(o.Routes.Value, "\n")},
+		{"self-service keys", strings.Join(o.SelfServiceKeys.Value, " ")},
 		{"cache lease", map[bool]string{true: "allowed"}[o.CacheLease.Value]},
 		{"keeps sessions", map[bool]string{true: "yes"}[o.KeepSessions.Value]},
 		{"wildcard redirects", map[bool]string{true: "allowed"}[o.AllowWildcardRedirects.Value]},

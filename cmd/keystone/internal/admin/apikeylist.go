@@ -73,7 +73,7 @@ func fetchAPIKeys(ctx context.Context, cmd *cobra.Command, c *client.Client, own
 }
 
 func printAPIKeys(cmd *cobra.Command, all api.APIKeys, withOwners bool) error {
-	header := table.Row{"name", cli.Optional("scopes"), "application", "expires", cli.Optional("last used"), "id"}
+	header := table.Row{"name", cli.Optional("ends with"), cli.Optional("scopes"), "application", "expires", cli.Optional("last used"), "id"}
 	if withOwners {
 		header = append(table.Row{"owner"}, header...)
 	}
@@ -83,8 +83,11 @@ func printAPIKeys(cmd *cobra.Command, all api.APIKeys, withOwners bool) error {
 		if k.Suspended {
 			k.Name += " (suspended)"
 		}
+		if k.Rotated {
+			k.Name += " (rotated)"
+		}
 
-		rows[i] = table.Row{k.Name, strings.Join(k.Scopes, " "), k.Application, moment(&k.ExpiresAt), moment(k.LastUsedAt), k.ID}
+		rows[i] = table.Row{k.Name, k.LastFour, strings.Join(k.Scopes, " "), k.Application, moment(&k.ExpiresAt), moment(k.LastUsedAt), k.ID}
 		if k.Owner != nil {
 			rows[i] = append(table.Row{k.Owner.Kind + " " + k.Owner.Name}, rows[i]...)
 		}

@@ -26,7 +26,7 @@ var clientFlagGroups = []clientFlagGroup{
 	{"redirects", appKinds + " proxy", "redirect-uri allow-insecure-redirects"},
 	{"behind a proxy", "proxy api", "open-path"},
 	{"SAML", "saml", "saml-"},
-	{"APIs", "api", "audience route cache-lease"},
+	{"APIs", "api", "audience route self-service-keys cache-lease"},
 	{"services", "service", "scope cache-lease trusted"},
 	{"RADIUS", "radius", strings.Join(radiusFlagNames, " ")},
 	{"Linux hosts", "linux", "sudo-group"},

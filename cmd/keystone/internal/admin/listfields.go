@@ -47,6 +47,7 @@ func clientLists(c api.Client, r *api.PatchClientRequest) []editableList {
 		},
 		{flag: "allowed-role", now: c.AllowedRoles.Value, request: &r.AllowedRoles, ifEmpty: everybody},
 		{flag: "allowed-group", now: c.AllowedGroups.Value, request: &r.AllowedGroups, key: iam.Fold, ifEmpty: everybody},
+		{flag: "self-service-keys", now: c.SelfServiceKeys.Value, request: &r.SelfServiceKeys},
 		{flag: "admit", now: c.Admit.Value, request: &r.Admit, key: iam.Fold},
 	}
 }

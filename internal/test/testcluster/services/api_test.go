@@ -52,7 +52,7 @@ func openTradingFloor(t *testing.T) *tradingFloor {
 		"grant_types":["password"],"claims":{"trade_limit":{"value":"1000000"},"theme":{"value":"dark"}}}`))
 	f.must(f.create(`{"client_id":"job","audiences":["https://trades.example"],"grant_types":["client_credentials"]}`))
 	made, err := f.create(`{"client_id":"trades","name":"Trading API","protocol":"api","audiences":["https://trades.example"],
-		"allowed_groups":["Traders"],"cache_lease":true,"claims":{"trade_limit":{"from":"attributes.trade_limit","type":"number",
+		"allowed_groups":["Traders"],"cache_lease":true,"self_service_keys":["people"],"claims":{"trade_limit":{"from":"attributes.trade_limit","type":"number",
 		"when":[{"role":"junior","value":"20"},{"group":"Probation","value":"30"}]}}}`)
 	if err != nil || !strings.Contains(fmt.Sprint(made.Warnings), "can call the API trades: job, web.") {
 		t.Fatalf("creating the API says %q, %v", made.Warnings, err)

@@ -1,4 +1,4 @@
-import { KeyRound, Trash2 } from "lucide-react";
+import { KeyRound, RefreshCw, Trash2 } from "lucide-react";
 import { api, call, must, type Schemas } from "../api/client";
 import { allows } from "../api/may";
 import type { Action } from "../ui/action";
@@ -23,6 +23,25 @@ function revokeKey({ id, service }: Owner, key_id: string) {
 	return must(service ? call.DELETE("/api/v1/admin/clients/{id}/api-keys/{key_id}", options) : call.DELETE("/api/v1/admin/users/{id}/api-keys/{key_id}", options));
 }
 
+function rotateKey({ id, service }: Owner, key_id: string, body: Schemas["APIKeyRotation"]) {
+	const options = { params: { path: { id, key_id } }, body };
+	return must(service ? call.POST("/api/v1/admin/clients/{id}/api-keys/{key_id}/rotate", options) : call.POST("/api/v1/admin/users/{id}/api-keys/{key_id}/rotate", options));
+}
+
+function NewKey({ made }: { made: Schemas["APIKey"] }) {
+	return (
+		<Note tone="good">
+			<p>The key is shown only now.</p>
+			<Secret text={made.key ?? ""} label="API key" />
+		</Note>
+	);
+}
+
+function ChooseKey({ keys }: { keys: Schemas["APIKey"][] }) {
+	const label = (key: Schemas["APIKey"]) => `${key.name}${key.last_four ? ` (…${key.last_four})` : ""}, created ${exactly(key.created_at)}`;
+	return <Select label="Key" name="key" options={keys.map((key) => [key.id, label(key)])} />;
+}
+
 const createAction = (owner: Owner): Action => ({
 	label: "Create an API key",
 	icon: KeyRound,
@@ -42,13 +61,23 @@ const createAction = (owner: Owner): Action => ({
 			expires_in_days: entered.number("expires_in_days"),
 			application: owner.service ? undefined : entered.text("application") || undefined,
 		});
-		return (
-			<Note tone="good">
-				<p>The key is shown only now.</p>
-				<Secret text={made.key ?? ""} label="API key" />
-			</Note>
-		);
+		return <NewKey made={made} />;
 	},
+});
+
+const mayBeRotated = (key: Schemas["APIKey"]) => !key.rotated && !key.suspended;
+
+const rotateAction = (owner: Owner, keys: Schemas["APIKey"][]): Action => ({
+	label: "Rotate an API key",
+	icon: RefreshCw,
+	question: "The new key has the same name, scopes, application and lifetime. The old key keeps working while you put the new one in its place.",
+	fields: (
+		<>
+			<ChooseKey keys={keys} />
+			<Field label="Hours until the old key stops working" name="hours" type="number" required min={0} max={720} defaultValue={24} hint="If the key was stolen, enter 0." />
+		</>
+	),
+	run: async (entered) => <NewKey made={await rotateKey(owner, entered.text("key"), { grace_seconds: 3600 * Number(entered.text("hours")) })} />,
 });
 
 const revokeAction = (owner: Owner, keys: Schemas["APIKey"][]): Action => ({
@@ -56,7 +85,7 @@ const revokeAction = (owner: Owner, keys: Schemas["APIKey"][]): Action => ({
 	icon: Trash2,
 	danger: true,
 	question: "Revoke an API key? Programs that use it lose access at once.",
-	fields: <Select label="Key" name="key" options={keys.map((key) => [key.id, `${key.name}, created ${exactly(key.created_at)}`])} />,
+	fields: <ChooseKey keys={keys} />,
 	run: async (entered) => {
 		const { effective } = await revokeKey(owner, entered.text("key"));
 		return <Receipt effective={effective}>The key is revoked.</Receipt>;
@@ -77,7 +106,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								{keys.map((key) => (
 									<li key={key.id}>
 										<span>
-											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), endOfKey(key.expires_at, of)].filter(Boolean).join(" · ")}</span>
+											<bdi>{key.name}</bdi> <span className="quiet">{[key.last_four && `…${key.last_four}`, key.rotated && "rotated", key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), endOfKey(key.expires_at, of)].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={key.last_used_at} empty="never used" />
 									</li>
@@ -86,7 +115,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 						) : (
 							<p className="quiet">No API keys yet. A script sends an API key as a bearer token. Your services check the key by introspection.</p>
 						)}
-						<Actions actions={[allows(of, `create_${kind}_key`) && createAction(owner), keys.length > 0 && allows(of, `revoke_${kind}_key`) && revokeAction(owner, keys)]} />
+						<Actions actions={[allows(of, `create_${kind}_key`) && createAction(owner), keys.some(mayBeRotated) && allows(of, `create_${kind}_key`) && rotateAction(owner, keys.filter(mayBeRotated)), keys.length > 0 && allows(of, `revoke_${kind}_key`) && revokeAction(owner, keys)]} />
 					</>
 				)}
 			</Loaded>

@@ -15,6 +15,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"api_key.created": "created an API key for {}",
 	"api_key.resumed": "reactivated a suspended API key that belongs to {}",
 	"api_key.revoked": "revoked an API key of {}",
+	"api_key.rotated": "rotated an API key of {}",
 	"api_key.updated": "changed an imported API key that belongs to {}",
 	"audit.dropped": "sent so many refused requests that the log did not record them all",
 	"audit.sequence_skipped": "moved the audit log's numbering forward after a restore or recovery, so that no entry number is used twice",

@@ -1,6 +1,6 @@
 import { useMay } from "../api/may";
 import { type Editable, EditCard } from "../ui/edit";
-import { type Entered, Field, Lines } from "../ui/form";
+import { type Entered, Field, Lines, Several } from "../ui/form";
 import { AccessFields, readAccess } from "./access";
 import { CacheLease } from "./cachelease";
 import type { Client } from "./client";
@@ -55,6 +55,20 @@ export function APIRoutes({ client }: { client: Editable<Client> }) {
 					<OpenPaths paths={client.open_paths} />
 				</>
 			)}
+		</EditCard>
+	);
+}
+
+const keyMakers = [
+	{ value: "people", label: "People", about: "for themselves, on their account page" },
+	{ value: "organizations", label: "Administrators of organizations", about: "for their robots" },
+];
+
+export function APIKeyMakers({ client }: { client: Editable<Client> }) {
+	const hint = "Your administrators and imports can always create keys. Existing keys keep working.";
+	return (
+		<EditCard title="API keys" of={client} read={(entered) => ({ self_service_keys: entered.all("self_service_keys") })}>
+			{(client) => <Several legend="Who else can create keys for this API" name="self_service_keys" options={keyMakers} chosen={client.self_service_keys ?? []} hint={hint} />}
 		</EditCard>
 	);
 }

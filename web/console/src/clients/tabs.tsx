@@ -15,7 +15,7 @@ import { Loaded } from "../ui/state";
 import { counted, exactly } from "../ui/time";
 import { AccessRules, Report } from "./access";
 import { NewSecret } from "./actions";
-import { APIAudience, APICaching, APIRoutes } from "./api";
+import { APIAudience, APICaching, APIKeyMakers, APIRoutes } from "./api";
 import { ClientClaims } from "./claims";
 import type { Client } from "./client";
 import { ExplainAccess } from "./explain";
@@ -111,6 +111,7 @@ export function AccessTab({ client }: { client: Editable<Client> }) {
 					<APIAudience client={rules} />
 					<AccessRules client={rules} />
 					<APIRoutes client={needing(client, "open_client")} />
+					<APIKeyMakers client={needing(client, "open_client")} />
 				</div>
 				{report}
 			</div>
