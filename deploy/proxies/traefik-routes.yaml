@@ -82,6 +82,7 @@ http:
           X-Auth-Org-Id: ""
           X-Auth-Org-Name: ""
           X-Auth-Robot: ""
+          X-Auth-Key-Id: ""
           X-Auth-Claim-Mail: ""
     app-1-sign-in:
       forwardAuth:
@@ -90,7 +91,7 @@ http:
         # This option is safe only if the middleware app-1-clean, defined above, runs first.
         trustForwardHeader: true
         # Traefik can't make a request ID, so a request without one gets Keystone's.
-        authResponseHeadersRegex: (?i)^(x.auth.(subject|type|client.id|username|username.encoded|scope|roles|org.id|org.name|robot|claim.*)|x-request-id)$
+        authResponseHeadersRegex: (?i)^(x.auth.(subject|type|client.id|username|username.encoded|scope|roles|org.id|org.name|robot|key.id|claim.*)|x-request-id)$
 
   serversTransports:
     keystone:
