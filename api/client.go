@@ -90,7 +90,7 @@ type Client struct {
 	Warnings []string `json:"warnings,omitzero"`
 	// Only in the response to a change: one sentence for each secret or kind of credential that the change has ended.
 	Ended []string `json:"ended,omitzero"`
-	// Only in the response to a new secret: when the replaced secret expires. Absent if no old secret works any more.
+	// When the replaced secret expires. Absent if no old secret works any more, in lists, and after other changes.
 	PreviousSecretUntil time.Time `json:"previous_secret_until,omitzero"`
 
 	// The application's OpenID Connect settings, as lines for an environment file. The lines include the client secret only if this

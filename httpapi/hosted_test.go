@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/testorg"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -183,9 +184,11 @@ func TestLogos(t *testing.T) {
 		}, 201, nil, nil},
 		{"a logo", put("/admin/look", drawing, ""), 200, nil, nil},
 		{"a page as a logo", put("/admin/look", "<html>", ""), 422, []string{`"field":"logo"`}, nil},
+		{"a PNG that is cut short", put("/admin/look", testorg.Logo[:45], ""), 422, []string{"cut short"}, nil},
+		{"an SVG that is cut short", put("/admin/look", "<svg><g>", ""), 422, []string{"cut short"}, nil},
 		{"a large logo", put("/admin/look", drawing+strings.Repeat(" ", 64<<10), ""), 422, []string{`"field":"logo"`}, nil},
 		{"the colour of all", put("/admin/look", "", "#284ea7"), 422, []string{`"field":"color"`}, nil},
-		{"the look of a client", put("/admin/clients/shop/look", "\x89PNG\r\n\x1a\n", "#284ea7"), 200, nil, nil},
+		{"the look of a client", put("/admin/clients/shop/look", testorg.Logo, "#284ea7"), 200, nil, nil},
 		{"a colour that is none", put("/admin/clients/shop/look", "", "blue"), 422, []string{`"field":"color"`}, nil},
 		{"the look of nobody", put("/admin/clients/nobody/look", drawing, ""), 404, nil, nil},
 	})
@@ -197,7 +200,7 @@ func TestLogos(t *testing.T) {
 	logo := regexp.MustCompile(`<img src="([^"]+)"`)
 	for path, want := range map[string][]string{
 		"/login": {"image/svg+xml", drawing},
-		"/oauth2/authorize?client_id=shop&response_type=code&scope=openid&redirect_uri=https://shop.example/cb": {"image/png", "\x89PNG\r\n\x1a\n"},
+		"/oauth2/authorize?client_id=shop&response_type=code&scope=openid&redirect_uri=https://shop.example/cb": {"image/png", testorg.Logo},
 	} {
 		page := s.do(&browser, call{method: "GET", path: path}).body
 		address := logo.FindStringSubmatch(page)

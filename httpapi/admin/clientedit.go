@@ -71,6 +71,9 @@ func (a *API) client(_ context.Context, x *engine.Exchange, _ engine.Nothing) (o
 
 		x.Version(c.Revision())
 		out = a.clientFor(x)(r, c, "")
+		if old := access.OldSecretsOf(&c, x.Now); len(old) > 0 {
+			out.PreviousSecretUntil = old[0].ExpiresAt.Std()
+		}
 		return nil
 	})
 	return out, err

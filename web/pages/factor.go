@@ -17,6 +17,7 @@ type Factor struct {
 	AskOneTimeCode string
 	// KnownDays is for how many days the person may choose not to be asked again in this browser, which sends known=1; 0 = not at all.
 	KnownDays int64
+	Known     bool // as it was chosen
 	Faults    []Fault
 }
 

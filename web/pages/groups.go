@@ -163,14 +163,31 @@ type Slip struct {
 // AskForAccess lets somebody ask for a group. It sends wanted and reason, or withdraw.
 type AskForAccess struct {
 	Form     Form
-	App      string   // that the group is to open; "" = any group can be chosen
-	Joined   []string // without App: names of the groups that take requests, and that the person is in
-	Groups   []string // names of those that can be asked for
+	App      string        // that the group is to open; "" = any group can be chosen
+	Joined   []JoinedGroup // without App: the groups that take requests, and that the person is in
+	Groups   []string      // names of those that can be asked for
 	Requests []OwnRequest
 	Admitted bool   // the person's roles and groups open the application by now
 	Open     string // address of the application; "" = not known
-	Reason   string // as it was entered
 	Faults   []Fault
+
+	Wanted, Reason string // as they were entered
+}
+
+// JoinedGroup is a group that the person is in.
+type JoinedGroup struct {
+	Name  string
+	Until time.Time // zero = no end
+}
+
+func (t *texts) joinedGroups(groups []JoinedGroup) string {
+	names := make([]string, len(groups))
+	for i, g := range groups {
+		if names[i] = g.Name; !g.Until.IsZero() {
+			names[i] += " (" + fill(t.Groups.Until, "time", t.instant(g.Until)) + ")"
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 func (p AskForAccess) heading(t *texts) string {
@@ -320,7 +337,7 @@ func (t *texts) termChoices(limit TermLimit) []Field {
 	}
 
 	all = slices.DeleteFunc(all, func(choice Field) bool { return TermLengths[choice.Value] >= limit.Length })
-	return append(all, Field{fill(g.Longest, "time", t.instant(limit.End)), limit.Length.String()})
+	return append(all, Field{fill(g.Until, "time", t.instant(limit.End)), limit.Length.String()})
 }
 
 // within returns the value of For to select: the longest time in place of one that the limit does not allow.

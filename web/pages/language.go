@@ -102,15 +102,17 @@ func parseWish(wish string) []language.Tag {
 // localeChoices are the options of the profile form. They include the person's own tag, such as de-AT from an import,
 // so that saving the form keeps it.
 func (p Profile) localeChoices(t *texts) []Field {
-	languages := cmp.Or(p.Languages, Builtin())
-
-	choices := []Field{{Name: t.ProfileLanguage.None}}
-	for _, offered := range languages.all {
-		choices = append(choices, Field{Name: offered.name, Value: offered.tag})
-	}
-
-	if p.Locale != "" && !slices.Contains(languages.Tags(), p.Locale) {
+	choices := append([]Field{{Name: t.ProfileLanguage.None}}, p.Languages...)
+	if !slices.ContainsFunc(choices, func(choice Field) bool { return choice.Value == p.Locale }) {
 		choices = append(choices, Field{Name: p.Locale, Value: p.Locale})
+	}
+	return choices
+}
+
+// Choices returns the name and the tag of each language.
+func (l *Languages) Choices() (choices []Field) {
+	for _, offered := range l.all {
+		choices = append(choices, Field{Name: offered.name, Value: offered.tag})
 	}
 	return choices
 }

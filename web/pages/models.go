@@ -167,6 +167,7 @@ type Done struct {
 	Username string // of the account that was set up
 	Next     string // address of the sign-in page; "" = no link
 
+	SignedIn       bool // already, in this browser
 	KeptOut        bool // the person can't sign in yet
 	LostFactor     bool // the account that was set up has lost its second factors
 	NeedsSetupCode bool // for the next one
@@ -346,8 +347,8 @@ type Profile struct {
 	NoPassword bool   // a recent sign-in confirms a new email address
 	SignIn     string // address at which such a person signs in again; "" = they need not
 
-	Locale    string     // the person's language as a BCP 47 tag; "" = no preference
-	Languages *Languages // from which they can choose; nil = the built-in ones
+	Locale    string  // the person's language as a BCP 47 tag; "" = no preference
+	Languages []Field // from Languages.Choices
 }
 
 // Activity shows people what was done with their account, the latest first.

@@ -8,7 +8,7 @@ type AccountNotices struct {
 	FactorFrom time.Time
 	SetUp      string
 
-	Approved bool // an access request of the person was approved lately
+	Approved []JoinedGroup // those that the person is in because of a request that was approved lately
 
 	LastSignIn  time.Time // before this one; zero = not shown
 	LastAddress string    // "" = not known

@@ -1,10 +1,66 @@
 package pages
 
 import (
+	"os"
+	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 )
+
+// A page that answers a form travels as JSON, which would silently lose a field that it can't see.
+func TestPagesHaveOnlyPlainData(t *testing.T) {
+	var check func(path string, of reflect.Type)
+	check = func(path string, of reflect.Type) {
+		switch kind := of.Kind(); {
+		case of == reflect.TypeFor[time.Time]():
+		case kind == reflect.Pointer, kind == reflect.Slice, kind == reflect.Map:
+			check(path, of.Elem())
+		case kind == reflect.Func, kind == reflect.Interface:
+			t.Errorf("%s can't be packed", path)
+		case kind == reflect.Struct:
+			for field := range of.Fields() {
+				if !field.IsExported() {
+					t.Errorf("%s.%s is lost when its page is packed", path, field.Name)
+					continue
+				}
+				check(path+"."+field.Name, field.Type)
+			}
+		}
+	}
+
+	for _, page := range packable {
+		check(kindOf(page), reflect.TypeOf(page))
+	}
+}
+
+// Every list, checkbox and text must be able to show what was entered before a refusal.
+func TestEveryControlCanKeepItsChoice(t *testing.T) {
+	files, _ := filepath.Glob("*.templ")
+	control := regexp.MustCompile(`<option [^>]*>|<input [^>]*type="(checkbox|radio)"[^>]*>`)
+	askedAnew := regexp.MustCompile(`id="confirm"|<input name="shared"`) // a deletion, and a form that leaves Keystone
+
+	found := 0
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, tag := range control.FindAllString(string(text), -1) {
+			found++
+			if !strings.Contains(tag, "selected") && !strings.Contains(tag, "checked?=") && !askedAnew.MatchString(tag) {
+				t.Errorf("%s: %s forgets its choice", file, tag)
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("no template has a choice")
+	}
+}
 
 func TestEveryPageSurvivesPacking(t *testing.T) {
 	for _, s := range samples {

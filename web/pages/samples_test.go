@@ -416,7 +416,7 @@ var samples = []sample{
 		},
 		"wanted reason request-submit waiting-1 declined-2",
 	},
-	{"ask-for-any-group", AskForAccess{Form: sent, Joined: []string{"Readers"}}, "request-joined request-none"},
+	{"ask-for-any-group", AskForAccess{Form: sent, Joined: []JoinedGroup{{Name: "Readers"}}}, "request-joined request-none"},
 	{"invitation-code", InvitationCode{
 		Form:   sent,
 		Faults: []Fault{{Code: WrongInvitation, Field: "code"}},

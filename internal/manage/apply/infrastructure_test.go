@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testorg"
 )
 
 func TestInfrastructureAndLooks(t *testing.T) {
@@ -31,7 +32,7 @@ func TestInfrastructureAndLooks(t *testing.T) {
 	key, err := age.GenerateX25519Identity()
 	must(t, err)
 	logo := filepath.Join(folder, "logo.png")
-	must(t, os.WriteFile(logo, []byte("\x89PNG\r\n\x1a\n\x00\xff"), 0o600))
+	must(t, os.WriteFile(logo, []byte(testorg.Logo), 0o600))
 	file := fmt.Sprintf(`mail: {host: mail.invalid, from: auth@example.org, username: keystone, password: {env: GOOGLE}}
 backups: {folder: %q, recipients: [%s]}
 authorities_pem: {file: %q}

@@ -3,7 +3,6 @@ package resource
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"strings"
 
 	"github.com/keystone-auth/keystone/api"
@@ -129,15 +128,6 @@ func (s *Service) permitSettings(by iam.Permissions, old, next iam.Settings) err
 		}
 		return nil
 	})
-}
-
-// LookOf reads the look in a request.
-func LookOf(r api.LookRequest) (iam.Look, error) {
-	logo, err := base64.StdEncoding.DecodeString(r.Logo)
-	if err != nil {
-		return iam.Look{}, iam.Invalid("logo", "must be in Base64")
-	}
-	return iam.Look{Logo: logo, Colour: r.Color}, nil
 }
 
 // SetLook changes how the hosted pages look for applications without a look of their own, and returns the log index.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/access"
@@ -41,7 +42,7 @@ func (s *Site) requestAddress(user iam.ID, clientID string) (address string, err
 // AskForAccess lets somebody ask for a group, and shows what has become of their request.
 func (s *Site) AskForAccess(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
 	clientID := q.value(fieldApplication)
-	page := pages.AskForAccess{Form: q.form(PathRequest), Reason: q.Form.Get("reason")}
+	page := pages.AskForAccess{Form: q.form(PathRequest), Wanted: q.Form.Get("wanted"), Reason: q.Form.Get("reason")}
 	if q.isPost() {
 		index, err := s.changeOwnRequest(ctx, q, b, clientID)
 		switch code := iam.CodeOf(err); {
@@ -94,7 +95,7 @@ func (s *Site) describeOwnRequests(r *store.Reader, user iam.ID, clientID string
 	own := slices.DeleteFunc(r.AccessRequestsOf(user), func(a iam.AccessRequest) bool { return !access.RequestIsCurrent(s.moment(r), a) })
 	for _, g := range groups {
 		if slices.Contains(held, g.ID) {
-			page.Joined = append(page.Joined, g.Name)
+			page.Joined = append(page.Joined, joinedGroup(u, g))
 			if !access.MayRenew(r, u, g.ID) {
 				continue
 			}
@@ -117,15 +118,54 @@ func (s *Site) describeOwnRequests(r *store.Reader, user iam.ID, clientID string
 // approvalNoticeTime bounds how long the account pages mention an approval.
 const approvalNoticeTime = 7 * 24 * time.Hour
 
-// wasApprovedLately tells whether a request was approved since the user's previous sign-in, so that an application may
-// still have a session without the new group. Only the audit log remembers an approved request.
-func (s *Site) wasApprovedLately(b *iam.Browser) (bool, error) {
+// maxApprovalNotices bounds the approvals that the account pages look at.
+const maxApprovalNotices = 20
+
+// approvedLately returns the groups that the user has got by a request since their previous sign-in, and still has. An
+// application may have a session without them. Only the audit log remembers an approved request.
+func (s *Site) approvedLately(b *iam.Browser) (groups []pages.JoinedGroup, err error) {
 	found, err := audit.Find(s.State.Store, audit.Query{
 		Target:    b.UserID.String(),
 		Types:     []string{"access_request.approved"},
 		From:      max(b.PreviousSignIn, s.Now().Add(-approvalNoticeTime)),
-		Most:      1,
+		Most:      maxApprovalNotices,
 		Uncounted: true,
 	})
-	return len(found.Entries) > 0, err
+	if err != nil || len(found.Entries) == 0 {
+		return nil, err
+	}
+
+	err = s.State.Read(func(r *store.Reader) error {
+		u, _ := r.User(b.UserID)
+		held := access.CurrentHeldIDs(r, u)
+
+		for _, id := range u.Groups {
+			g, _ := r.Group(id)
+			isNamed := func(e iam.AuditEntry) bool { return approvedGroup(e) == g.Name }
+			if slices.Contains(held, id) && slices.ContainsFunc(found.Entries, isNamed) {
+				groups = append(groups, joinedGroup(u, g))
+			}
+		}
+		return nil
+	})
+	return groups, err
+}
+
+// approvedGroup returns the name with which the entry of an approval begins.
+func approvedGroup(e iam.AuditEntry) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(e.Reason, iam.GroupMark), " until=")
+	name, _, _ = strings.Cut(name, " application=")
+	return name
+}
+
+func joinedGroup(u iam.User, g iam.Group) pages.JoinedGroup {
+	return pages.JoinedGroup{Name: g.Name, Until: endOfMembership(u, g.ID)}
+}
+
+// endOfMembership returns the zero time for a membership without an end of its own.
+func endOfMembership(u iam.User, roleOrGroup iam.ID) time.Time {
+	if terms, _ := u.RecordedTerms(roleOrGroup); terms.Until != 0 {
+		return terms.Until.Std()
+	}
+	return time.Time{}
 }

@@ -63,7 +63,11 @@ func (s *Site) VerifyEmail(ctx context.Context, q *Request) (*Reply, error) {
 			Next:  s.signInAfterMail(q, ticket),
 		})
 	case err == nil:
-		return s.leadToSignIn(q, user, done.Index, pages.Done{What: pages.EmailConfirmed, Next: s.signInAfterMail(q, ticket)})
+		return s.leadToSignIn(q, user, done.Index, pages.Done{
+			What:     pages.EmailConfirmed,
+			SignedIn: !c.Browser.IsZero(),
+			Next:     s.signInAfterMail(q, ticket),
+		})
 	case iam.CodeOf(err) == iam.InvalidRequest && c.Password == "":
 		return nil, linkError(err)
 	}

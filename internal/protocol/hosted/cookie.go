@@ -95,9 +95,8 @@ func (s *Site) visit(q *Request) string {
 	return s.cookie(q, cookieVisit)
 }
 
-// refusesCookies tells whether the browser comes from the sign-in page without the cookie that this page always sets.
+// refusesCookies tells whether the browser comes from the sign-in page without any cookie, although every page sets one.
 func (s *Site) refusesCookies(q *Request) bool {
 	s.visit(q)
-	handedOver := s.cookie(q, cookieHandover) != "" // a handover deletes cookieVisit
-	return q.newVisit && !handedOver && !q.isPost() && strings.HasPrefix(q.Referer, s.SignIn.Issuer()+PathLogin)
+	return !q.keepsCookies && !q.isPost() && strings.HasPrefix(q.Referer, s.SignIn.Issuer()+PathLogin)
 }

@@ -258,6 +258,7 @@ func (s *Site) askCode(ctx context.Context, q *Request, r signin.Request, h *sig
 		return nil, err
 	}
 
+	page.Known = q.Form.Get(fieldKnown) != ""
 	page.NoCode = !has(login.MethodOTP) && page.SentTo == "" && !page.Recovery
 	if page.Recovery {
 		page.Switch = addressOf(form)

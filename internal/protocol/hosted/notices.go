@@ -67,7 +67,7 @@ func (s *Site) notices(b *iam.Browser) (n pages.AccountNotices, err error) {
 	if confirmedByProvider := b.ACR == iam.ACRSecondFactor; !has && !confirmedByProvider {
 		n.FactorFrom, n.SetUp = s.gracePeriodEnd(), PathAccount+"#factors"
 	}
-	if n.Approved, err = s.wasApprovedLately(b); err != nil {
+	if n.Approved, err = s.approvedLately(b); err != nil {
 		return n, err
 	}
 	if b.PreviousSignIn == 0 {

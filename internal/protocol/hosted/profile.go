@@ -33,7 +33,7 @@ func (s *Site) Profile(ctx context.Context, q *Request, b *iam.Browser) (*Reply,
 		Email:          user.Email,
 		Fed:            user.Fed,
 		Locale:         user.Locale,
-		Languages:      s.Languages,
+		Languages:      s.Languages.Choices(),
 	}
 
 	if p.NewAddress, err = s.newAddress(user.ID); err != nil {
@@ -126,6 +126,9 @@ func profileFaults(err error, q *Request, now iam.Time) []pages.Fault {
 	for i, f := range faults {
 		if f.Field == "current_password" && q.Form.Get(f.Field) == "" {
 			faults[i].Code = pages.Required
+		}
+		if f.Code == pages.Taken && q.Form.Has("email") {
+			faults[i].Field = "email"
 		}
 	}
 	return q.explainLengths(faults)

@@ -136,7 +136,8 @@ func (x *exportCheck) followEvent(event api.ExportedAuditEvent) error {
 
 	err := x.chain.Follow(entry)
 	if broken, ok := errors.AsType[*iam.AuditBreak](err); ok && broken.Sequence < entry.Sequence && broken.Sequence > x.chain.Last {
-		return fmt.Errorf("%w. An export with filters, such as --from or --user, has such gaps too, and can't be checked", err)
+		return fmt.Errorf("%w. An export with filters, such as --from, --user or a view of the console, "+
+			"has such gaps too, and can't be checked", err)
 	}
 	return err
 }

@@ -129,6 +129,9 @@ func showClient(cmd *cobra.Command, c api.Client) error {
 		table.Row{"token format", cmp.Or(c.TokenFormat, "default")}, table.Row{"token algorithm", cmp.Or(c.TokenAlgorithm, "default")},
 		table.Row{"rate limit", ownLimit(c)}, table.Row{"allowed addresses", strings.Join(c.AllowedIPs, " ")},
 		table.Row{"contact", c.ContactEmail}, table.Row{"website", c.WebsiteURL}, table.Row{"webhook", c.WebhookURL})
+	if !c.PreviousSecretUntil.IsZero() {
+		rows = append(rows, table.Row{"old secret works until", moment(&c.PreviousSecretUntil)})
+	}
 	if len(c.CertThumbprints) > 0 || c.CertName != "" {
 		rows = append(rows, table.Row{"certificates", strings.Join(append(c.CertThumbprints, c.CertName), "\n")})
 	}

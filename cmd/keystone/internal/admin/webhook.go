@@ -63,8 +63,11 @@ func webhookState(hook api.Webhook) string {
 	switch {
 	case hook.State == "paused" && hook.FailingStatus == http.StatusGone:
 		return "paused, because the receiver answered with status 410"
-	case hook.State != "active" || hook.FailingSince.IsZero():
+	case hook.State == "behind" || hook.FailingSince.IsZero():
 		return hook.State
+	case hook.State == "paused":
+		hook.State = "active"
+		return "paused, after " + webhookState(hook)
 	case hook.FailingCause != "":
 		return "no answer since " + since + ": " + hook.FailingCause
 	case hook.FailingStatus == 0:

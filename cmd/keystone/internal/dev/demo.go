@@ -106,12 +106,14 @@ func (d *Cluster) registerDemo(ctx context.Context, operator *client.Client, app
 	callbacks := []string{url + "/callback"}
 	home := []string{url + "/"}
 	logoutURI := url + "/backchannel-logout"
+	start := url + "/login" // where Keystone sends people who have signed in without the demo's request
 
 	err := retryWhileUnavailable(ctx, func() error {
 		_, err := operator.CreateClient(ctx, api.CreateClientRequest{
 			ClientID:     app.clientID,
 			Name:         app.name,
 			ClientSecret: app.Secret,
+			WebsiteURL:   start,
 			SignIn: api.SignIn{
 				FirstParty:             &own,
 				RedirectURIs:           callbacks,
@@ -124,6 +126,7 @@ func (d *Cluster) registerDemo(ctx context.Context, operator *client.Client, app
 	if client.CodeOf(err) == string(iam.Conflict) {
 		err = retryWhileUnavailable(ctx, func() error {
 			_, err := operator.PatchClient(ctx, app.clientID, api.PatchClientRequest{
+				WebsiteURL:             api.To(start),
 				RedirectURIs:           api.To(callbacks),
 				PostLogoutRedirectURIs: api.To(home),
 				BackchannelLogoutURI:   api.To(logoutURI),

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testorg"
 	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
@@ -100,7 +101,7 @@ func TestDistantMember(t *testing.T) {
 		logos = 117 // 7 MB
 	}
 
-	logo := base64.StdEncoding.EncodeToString([]byte("\x89PNG\r\n\x1a\n" + strings.Repeat("x", 60_000)))
+	logo := base64.StdEncoding.EncodeToString([]byte(testorg.Logo + strings.Repeat("x", 60_000)))
 	for range logos {
 		if err := near.Operator().SetLook(t.Context(), "", api.LookRequest{Logo: logo}); err != nil {
 			t.Fatal(err)

@@ -23,6 +23,20 @@ export const scopeSource: Source = {
 	},
 };
 
+const scopesOfRoles: Source = {
+	name: "scopes",
+	key: "scopes of roles",
+	scope: "read:roles",
+	async find(search = "") {
+		const { roles } = await must(call.GET("/api/v1/admin/roles", { params: { query: { per_page: 100 } } }));
+		const names = [...new Set(roles.flatMap(({ scopes }) => scopes))].filter((name) => name.includes(search)).toSorted();
+		return { options: names.slice(0, 30).map((value) => ({ value })), total: names.length };
+	},
+};
+
+// useScopeSource also has suggestions for an auditor, who may read roles but not scopes.
+export const useScopeSource = () => (useMay()(scopeSource.scope) ? scopeSource : scopesOfRoles);
+
 export const groupSource: Source = {
 	name: "groups",
 	scope: "read:roles",

@@ -7,7 +7,7 @@ import { useAddress } from "../ui/address";
 import { download } from "../ui/file";
 import { type Filter, List } from "../ui/list";
 import { Facts, Sheet } from "../ui/sheet";
-import { Empty, Loaded, Trouble } from "../ui/state";
+import { Empty, Loaded, Trouble, Note } from "../ui/state";
 import { Clock, exactly } from "../ui/time";
 import { ResultBadge, Sentence } from "./latest";
 import { type AuditEvent, told, types } from "./words";
@@ -120,15 +120,20 @@ export function Audit() {
 	);
 }
 
-// Export downloads the events of all pages of the list.
+// Export downloads the events of all pages of the list. Only a file without gaps can be verified.
 function Export({ filters }: { filters: Filters }) {
-	const run = async () => {
-		download(await must(call.GET("/api/v1/admin/audit/export", { params: { query: filters }, parseAs: "blob" })), "keystone-audit", "jsonl");
+	const save = async (query: Filters, name: string) => download(await must(call.GET("/api/v1/admin/audit/export", { params: { query }, parseAs: "blob" })), name, "jsonl");
+	const saveShown = async () => {
+		await save(filters, "keystone-audit-filtered");
+		return <Note>This file is filtered, so keystone audit verify can't check it. For that, download every entry.</Note>;
+	};
+	const saveAll = async () => {
+		await save({}, "keystone-audit");
 		return null;
 	};
 	return (
 		<div className="stack">
-			<Actions actions={[{ label: "Export", icon: Download, run }]} />
+			<Actions actions={[Object.values(filters).some(Boolean) && { label: "Export this view", icon: Download, run: saveShown }, { label: "Download every entry", icon: Download, run: saveAll }]} />
 		</div>
 	);
 }

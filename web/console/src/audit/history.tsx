@@ -33,6 +33,7 @@ export function History({ id, isClient = false, signsIn = false }: { id: string;
 				{({ events, partial }) => (
 					<>
 						{events.length > 0 ? <EventLines events={events} /> : <p className="quiet">No events to show.</p>}
+						{events.some(({ type }) => type === "user.attributes_changed") && <p className="hint">The log outlives an erased person, so it has an attribute's value only if a claim reads it as a number or as yes or no.</p>}
 						{partial && <p className="hint">Only the newest part of the audit log was searched.</p>}
 					</>
 				)}

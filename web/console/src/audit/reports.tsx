@@ -3,7 +3,7 @@ import { Download } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { call, must, type Schemas } from "../api/client";
-import { clientSource, groupSource, organizationSource, roleSource, scopeSource, useHasOrganizations } from "../api/sources";
+import { clientSource, groupSource, organizationSource, roleSource, useHasOrganizations, useScopeSource } from "../api/sources";
 import { partyName } from "../apikeys/made";
 import { Actions } from "../ui/actions";
 import { useAddress } from "../ui/address";
@@ -63,9 +63,10 @@ const kinds: Record<string, string> = { user: "Person", robot: "Robot", robot_ke
 
 // On a phone, the columns for the dates are hidden, so the dates stand below the name.
 function HolderName({ holder }: { holder: Schemas["Holder"] }) {
+	const name = <bdi>{holder.full_name ? `${holder.full_name} (${holder.name})` : holder.name || "A service"}</bdi>;
 	return (
 		<>
-			<bdi>{holder.name || "A service"}</bdi>
+			{holder.id ? <Link href={`${holder.kind.startsWith("service") ? "/clients" : "/users"}?open=${encodeURIComponent(holder.id)}`}>{name}</Link> : name}
 			{holder.until && <span className="narrow whole">Until {exactly(holder.until)}</span>}
 			<span className="narrow whole">
 				{holder.last_used && "Last used "}
@@ -83,9 +84,12 @@ const holderColumns: Column<Schemas["Holder"]>[] = [
 	["Last used", (holder) => <Time at={holder.last_used} empty="no use recorded" />, true],
 ];
 
+const byName = (a: Schemas["Holder"], b: Schemas["Holder"]) => (a.full_name ?? a.name).localeCompare(b.full_name ?? b.name);
+
 // AccessReport lists who has a scope, a role or a group.
 export function AccessReport() {
 	const address = useAddress();
+	const scopes = useScopeSource();
 	const wanted = { scope: address.get("scope") || undefined, role: address.get("role") || undefined, group: address.get("group") || undefined };
 	const isChosen = Object.values(wanted).some(Boolean);
 	const choose = (name: string) => (value: string) => address.set(value ? { scope: "", role: "", group: "", [name]: value } : { [name]: "" });
@@ -93,7 +97,7 @@ export function AccessReport() {
 		...byCursor,
 		queryKey: ["holders", wanted],
 		queryFn: ({ pageParam: cursor }) => must(call.GET("/api/v1/admin/access/report", { params: { query: { ...wanted, cursor, per_page: 100 } } })),
-		select: ({ pages }) => pages.flatMap((page) => page.holders).map((holder, i) => ({ ...holder, rowID: String(i) })),
+		select: ({ pages }) => pages.flatMap((page) => page.holders).map((holder, i) => ({ ...holder, rowID: String(i) })).toSorted(byName),
 		enabled: isChosen,
 	});
 	const save = async () => {
@@ -108,7 +112,7 @@ export function AccessReport() {
 				<Actions actions={[query.isSuccess && { label: "Download as CSV", icon: Download, run: save }]} />
 			</header>
 			<div className="filters" role="search">
-				<Suggest label="Scope" source={scopeSource} value={address.get("scope")} change={choose("scope")} />
+				<Suggest label="Scope" source={scopes} value={address.get("scope")} change={choose("scope")} />
 				<Suggest label="Role" source={roleSource} value={address.get("role")} change={choose("role")} />
 				<Suggest label="Group" source={groupSource} value={address.get("group")} change={choose("group")} />
 			</div>
@@ -140,6 +144,7 @@ const keyColumns: Column<Schemas["APIKey"]>[] = [
 // AllAPIKeys lists the keys of all people and services.
 export function AllAPIKeys() {
 	const address = useAddress();
+	const scopes = useScopeSource();
 	const hasOrganizations = useHasOrganizations();
 	const text = (name: string) => address.get(name) || undefined;
 	const filter = (name: string) => ({ value: address.get(name), change: (value: string) => address.set({ [name]: value }) });
@@ -157,7 +162,7 @@ export function AllAPIKeys() {
 				<h1>API keys</h1>
 			</header>
 			<div className="filters" role="search">
-				<Suggest label="Scope" source={scopeSource} {...filter("scope")} />
+				<Suggest label="Scope" source={scopes} {...filter("scope")} />
 				<Suggest label="Application" source={clientSource} {...filter("application")} />
 				{hasOrganizations && <Suggest label="Organization" source={organizationSource} {...filter("organization")} />}
 				<select aria-label="Last use" value={address.get("unused_days")} onChange={(event) => address.set({ unused_days: event.target.value })}>

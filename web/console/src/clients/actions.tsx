@@ -12,7 +12,7 @@ import { eachRow, listed } from "../ui/bulk";
 import { Secret } from "../ui/copy";
 import { Select } from "../ui/form";
 import { Note, Receipt } from "../ui/state";
-import { duration } from "../ui/time";
+import { duration, withLocalTimes } from "../ui/time";
 import { UnconfirmedApplications, UnconfirmedDevices } from "../users/unconfirmed";
 import type { Client } from "./client";
 import { checksPasswords, isAPI } from "./kinds";
@@ -34,7 +34,7 @@ const newSecret = (client: Client, first: boolean): Action => ({
 		const { client_secret: secret = "", ended = [], warnings = [] } = await must(call.POST("/api/v1/admin/clients/{id}/rotate-secret", { ...pathOf(client), body }));
 		return (
 			<Note tone="good">
-				<p>The new secret is shown only now. {first && "It works only at this site."} {[...ended, ...warnings].join(" ")}</p>
+				<p>The new secret is shown only now. {first && "It works only at this site."} {withLocalTimes([...ended, ...warnings].join(" "))}</p>
 				<Secret text={secret} label="Client secret" />
 			</Note>
 		);

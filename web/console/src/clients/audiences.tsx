@@ -5,14 +5,14 @@ import { Entered, Lines } from "../ui/form";
 
 const mostOffered = 20;
 
-// findAPIs returns the names of the services that have each audience.
+// findAPIs returns the names of the APIs that have each audience.
 async function findAPIs(): Promise<[audience: string, services: string[]][]> {
 	const services = new Map<string, string[]>();
 	let cursor: string | undefined;
 	do {
 		const query = { client_type: "confidential", sort: "name,asc", per_page: 100, cursor } as const;
 		const { clients, next_cursor } = await must(call.GET("/api/v1/admin/clients", { params: { query } }));
-		for (const { name, audiences } of clients.filter(({ redirect_uris }) => !redirect_uris?.length)) {
+		for (const { name, audiences } of clients.filter(({ protocol }) => protocol === "api")) {
 			audiences.forEach((audience) => services.set(audience, [...(services.get(audience) ?? []), name]));
 		}
 		cursor = next_cursor ?? undefined;

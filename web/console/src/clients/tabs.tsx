@@ -63,6 +63,7 @@ export function ConnectTab({ client }: { client: Editable<Client> }) {
 							facts={[
 								[row.saml ? "Entity ID" : "Client ID", row.client_id],
 								["Authentication", !row.saml && proofOf(row)],
+								["Old secret", row.previous_secret_until && `Works until ${exactly(row.previous_secret_until)}`],
 								["Created", exactly(row.created_at)],
 							]}
 						/>

@@ -12,8 +12,9 @@ import { Check, type Entered, Field, Form, Lines, Select } from "../ui/form";
 import { List } from "../ui/list";
 import { difference } from "../ui/merge";
 import { Sheet } from "../ui/sheet";
-import { Empty, Loaded, Warnings } from "../ui/state";
+import { Empty, Loaded, Warnings, Note } from "../ui/state";
 import { Limits, defaultLimits, handOverAction, readLimits, renewLinksAction } from "./ownership";
+import { hasUnsavedDraft } from "../ui/unsaved";
 import { testProvider, testSettings } from "./test";
 
 type Provider = Schemas["Provider"];
@@ -295,12 +296,12 @@ function ProviderSheet({ id, close }: { id: string; close: () => void }) {
 				may("admin:cluster") && (
 					<Actions
 						actions={[
-							{ label: "Test", icon: PlugZap, run: () => testProvider(id) },
+							{ label: "Test", icon: PlugZap, run: async () => (hasUnsavedDraft() ? <Note tone="warn">The test tries the saved settings. Save or cancel your changes first.</Note> : testProvider(id)) },
 							provider.kind === "ldap" &&
 								may("admin:users") && {
 									label: "Look up a person",
 									icon: UserSearch,
-									question: "Keystone looks the person up in the same way as during a sign-in, but changes nothing.",
+									question: "Keystone looks the person up with the saved settings, in the same way as during a sign-in, but changes nothing.",
 									fields: <Field label="Username or email address" name="user" required />,
 									run: (entered) => testProvider(id, entered.text("user")),
 								},

@@ -37,6 +37,9 @@ export function Clock({ at }: { at: string }) {
 
 export const exactly = (time: string) => absolute.format(new Date(time));
 
+// withLocalTimes rewrites the times in a sentence from the server.
+export const withLocalTimes = (sentence: string) => sentence.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => exactly(time));
+
 export const count = new Intl.NumberFormat("en");
 
 export function bytes(n: number): string {

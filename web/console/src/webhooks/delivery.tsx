@@ -10,7 +10,7 @@ interface Receiving {
 
 const halted: Record<string, string> = { paused: "Paused", off: "Off" };
 
-// failureOf says why a receiver does not get its events, unless that is somebody's choice.
+// failureOf says why a receiver does not get its events, unless it is only paused.
 export function failureOf({ state, failing_since: since, failing_status: status, failing_cause: cause }: Receiving): { cause: string; remedy: string } | undefined {
 	if (state === "behind") {
 		return { cause: "Events waited for more than a week without being delivered, and the oldest have been deleted.", remedy: "Resume the webhook to send the remaining events." };
@@ -18,9 +18,10 @@ export function failureOf({ state, failing_since: since, failing_status: status,
 	if (state === "paused" && status === 410) {
 		return { cause: "The receiver has responded with status 410 (Gone), so Keystone has stopped sending.", remedy: "Correct the address and resume the webhook, or delete it. Events are kept for a week." };
 	}
-	if (state === "active" && since) {
+	if (since && state !== "off") {
 		const answer = status ? `responded with status ${status}` : "not responded";
-		return { cause: `The receiver has ${answer} since ${exactly(since)}${cause ? `: ${cause}` : ""}.`, remedy: "Keystone keeps trying for a week. No events are lost during that week." };
+		const remedy = state === "paused" ? "Keystone tries again when you resume it. Events are kept for a week." : "Keystone keeps trying for a week. No events are lost during that week.";
+		return { cause: `The receiver has ${answer} since ${exactly(since)}${cause ? `: ${cause}` : ""}.`, remedy };
 	}
 	return undefined;
 }
@@ -28,7 +29,7 @@ export function failureOf({ state, failing_since: since, failing_status: status,
 // Delivery says whether a receiver gets its events.
 export function Delivery({ of }: { of: Receiving }) {
 	if (failureOf(of)) {
-		return <Badge tone="bad">{of.state === "active" ? "Failing" : "Stopped"}</Badge>;
+		return <Badge tone="bad">{of.state === "active" ? "Failing" : of.state === "paused" && of.failing_status !== 410 ? "Paused" : "Stopped"}</Badge>;
 	}
 	return of.state === "active" ? "Active" : <Badge>{halted[of.state] ?? of.state}</Badge>;
 }

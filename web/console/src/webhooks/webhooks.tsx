@@ -169,7 +169,7 @@ function Details({ hook }: { hook: Webhook }) {
 					["Address", hook.url],
 					["Events", hook.events.length > 0 ? hook.events.join(", ") : "All"],
 					["State", <Delivery key="state" of={hook} />],
-					["Delivered", hook.sequence > 0 && `up to event ${hook.sequence}`],
+					["Next to send", hook.sequence > 0 && `The events after number ${hook.sequence}`],
 					["Created", exactly(hook.created_at)],
 				]}
 			/>
