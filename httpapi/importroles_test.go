@@ -44,3 +44,29 @@ func TestFileKeepsTheClustersOwnSupportRole(t *testing.T) {
 		t.Errorf("ada has the roles %v", roles)
 	}
 }
+
+func TestFileDecidesWhoHasItsRoleUser(t *testing.T) {
+	s := newStack(t)
+
+	for _, night := range []struct {
+		rows     string
+		ada, ben []string
+	}{
+		{"ada,user;editor\nben,guest", []string{"editor", "user"}, []string{"guest", "own-profile"}},
+		{"ada,editor\nben,user", []string{"editor", "own-profile"}, []string{"user"}},
+		{"ada,editor\nben,guest", []string{"editor", "own-profile"}, []string{"guest", "user"}},
+	} {
+		get[api.ImportFileReport](s, uploadOf(t, fileOf("wiki.csv", "username,roles\n"+night.rows)).as(s.admin.AccessToken))
+
+		for name, want := range map[string][]string{"ada": night.ada, "ben": night.ben} {
+			if got := slices.Sorted(slices.Values(s.imported(name).Roles)); !slices.Equal(got, want) {
+				t.Errorf("after %q, %s has the roles %v", night.rows, name, got)
+			}
+		}
+	}
+
+	role := get[api.Role](s, fetch("/admin/roles/own-profile").as(s.admin.AccessToken))
+	if !slices.Contains(role.Scopes, iam.ScopeWriteProfile) {
+		t.Errorf("own-profile has the scopes %v", role.Scopes)
+	}
+}

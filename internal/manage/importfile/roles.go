@@ -70,6 +70,16 @@ func (f *parsedFile) roleName(text string) (name, reason string) {
 	return name, reason
 }
 
+// addOwnProfileRole is for a file that gives the role user to some people only.
+func (f *parsedFile) addOwnProfileRole() {
+	f.hasUserRole = true
+
+	role := f.role(&row{kind: kindRole, name: iam.RoleOwnProfile})
+	role.description = "Lets imported users read and change their own profile"
+	role.scopes = []string{iam.ScopeReadProfile, iam.ScopeWriteProfile}
+	role.note("name", "is for the people who don't have the role \"user\" in the file, so that they can open their own profile")
+}
+
 // findOwnRoles lets the file's support and audit-reader keep their names, if the cluster has such a role that is not
 // the built-in one. Earlier releases created these for files.
 func (f *parsedFile) findOwnRoles(ctx context.Context, to Cluster) error {

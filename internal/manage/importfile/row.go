@@ -38,6 +38,7 @@ type row struct {
 	description string   // of a role or group
 	gidNumber   int64    // of a group
 	roles       []string // of a user or group
+	scopes      []string // of a role
 	groups      []string // the groups that a user or group is in
 	memberOf    []string // distinguished names of further groups, in a table
 	user        api.ImportUser

@@ -275,7 +275,7 @@ func (r *run) enqueue(ctx context.Context, one *row) error {
 func (r *run) add(one *row) (any, error) {
 	switch one.kind {
 	case kindRole:
-		role := api.ImportRole{ID: one.id, Name: one.name, Description: one.description}
+		role := api.ImportRole{ID: one.id, Name: one.name, Description: one.description, Scopes: one.scopes}
 		r.request.Roles = append(r.request.Roles, role)
 		return role, nil
 	case kindGroup:

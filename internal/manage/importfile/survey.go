@@ -37,6 +37,7 @@ type survey struct {
 	hasUnreadable bool // some row may suspend its user
 	idsCountLines bool // the external IDs are numbers, and none is higher than the number of rows
 
+	hasUserRole   bool // for some people only, so the others get iam.RoleOwnProfile
 	definesGroups bool // the file defines its groups, rather than only naming them
 }
 
@@ -78,7 +79,7 @@ func (f *parsedFile) takeSurvey() error {
 	search, highestID := newTwinSearch(), 0
 
 	var undecided doubts
-	var hasPosix, hasHashes, someLackUserRole bool
+	var hasPosix, someLackUserRole bool
 	err := f.parse(f.text(), func(r *row) error {
 		if first := f.groups.byName[iam.Fold(r.name)]; r.kind == kindGroup && first != nil && first.name != r.name {
 			return &Error{
@@ -95,7 +96,6 @@ func (f *parsedFile) takeSurvey() error {
 
 		undecided.add(r)
 		hasPosix = hasPosix || r.isPosix
-		hasHashes = hasHashes || r.user.PasswordHash != ""
 		someLackUserRole = someLackUserRole || r.lacksUserRole()
 
 		for _, field := range r.provided {
@@ -131,9 +131,8 @@ func (f *parsedFile) takeSurvey() error {
 		return undecided.refusal()
 	}
 
-	if theirs := f.roles.byName[iam.RoleUser]; theirs != nil && hasHashes && someLackUserRole {
-		theirs.note("name", "only some people in the file have this role, but the others get it too if it is Keystone's default role. "+
-			"To prevent that, rename the role in the file")
+	if f.roles.byName[iam.RoleUser] != nil && someLackUserRole {
+		f.addOwnProfileRole()
 	}
 
 	f.idsCountLines = highestID > 0 && highestID <= f.rows
@@ -177,7 +176,7 @@ func lineNumberIn(id string) int {
 }
 
 func (r *row) lacksUserRole() bool {
-	return r.kind == kindUser && !r.refused() && !slices.ContainsFunc(r.roles, func(name string) bool { return strings.EqualFold(name, iam.RoleUser) })
+	return r.kind == kindUser && !r.refused() && !r.user.Robot && !slices.ContainsFunc(r.roles, func(name string) bool { return strings.EqualFold(name, iam.RoleUser) })
 }
 
 func errTooManyNamed(line int) error {
@@ -310,6 +309,10 @@ func (f *parsedFile) each(use func(*row) error) error {
 			return nil
 		}
 		f.prepare(r)
+		if f.hasUserRole && r.lacksUserRole() {
+			r.roles = append(r.roles, iam.RoleOwnProfile)
+		}
+
 		r.identify(f.source)
 		return use(r)
 	})

@@ -65,6 +65,7 @@ type partialBatch struct {
 	source      string
 	onConflict  string
 	defaultRole string
+	ownProfile  iam.ID // zero if that role doesn't exist
 	names       *login.NameSearch
 	sourceHas   map[string]bool
 
@@ -121,7 +122,8 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		p.Reader, p.sentIDs = reader, map[string]string{}
 		p.names = login.NewNameSearch(reader)
 		settings, _ := reader.Settings()
-		p.defaultRole = settings.DefaultRole
+		ownProfile, _ := reader.RoleByName(iam.RoleOwnProfile)
+		p.defaultRole, p.ownProfile = settings.DefaultRole, ownProfile.ID
 		p.knowsLists = reader.CommandVersion().Has(iam.ImportsFollowEachMembership)
 		p.identifyUsers(r)
 
@@ -277,6 +279,22 @@ func (p *partialBatch) refusesUsername(u api.ImportUser) bool {
 	return lookAlike
 }
 
+// roleForEverybody returns the role that a row gets besides its own. Once a file gives the role user to some people only,
+// the others don't get it by default.
+func (p *partialBatch) roleForEverybody(u *api.ImportUser) string {
+	isUser := func(name string) bool { return iam.Fold(name) == iam.RoleUser }
+	if p.defaultRole != iam.RoleUser || slices.ContainsFunc(u.Roles, isUser) {
+		return p.defaultRole
+	}
+
+	id, _ := iam.ParseID(u.ID)
+	hadOwnProfile := slices.Contains(p.storedRecord(iam.ImportUser, id).ListedRoles, p.ownProfile)
+	if slices.Contains(u.Roles, iam.RoleOwnProfile) || (hadOwnProfile && !p.ownProfile.IsZero()) {
+		return iam.RoleOwnProfile
+	}
+	return p.defaultRole
+}
+
 func (p *partialBatch) completeUser(u *api.ImportUser) {
 	id, _ := iam.ParseID(u.ID)
 	stored, exists := p.storedUser(id)
@@ -284,7 +302,7 @@ func (p *partialBatch) completeUser(u *api.ImportUser) {
 
 	u.Roles = slices.Clone(u.Roles)
 	if !u.Robot {
-		u.Roles = append(u.Roles, p.defaultRole)
+		u.Roles = append(u.Roles, p.roleForEverybody(u))
 	}
 	for i, name := range u.Roles {
 		if role, found := p.role(name); found {

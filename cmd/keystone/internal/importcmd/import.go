@@ -64,8 +64,8 @@ gone from the database lose their access until the rows return.`,
 	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
 		"These tokens work only if the cluster uses JWT_ALGORITHM=HS256. Its JWT_SECRET_KEY and JWT_ISSUER must also match the source system's")
 	f.BoolVar(&run.o.RateLimits, "rate-limits", false, rateLimitsUsage)
-	suspendMissing := f.Bool("suspend-missing", true, "suspend the users and clients of earlier runs whose rows are missing in the database. "+
-		"A file may be only a part, so its missing users are suspended only if you add this flag")
+	suspendMissing := f.Bool("suspend-missing", false, "suspend the users and clients of earlier runs whose rows are missing "+
+		"(default: true for a database, and false for a file, which may be only a part)")
 	f.BoolVar(&run.o.Restart, "restart", false, "start from the beginning, even if an earlier run was interrupted")
 	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
 	f.StringVar(&run.o.Name, "name", "", "name of the import (default: derived from the database, or from the people in the file, or else from its name). The cluster stores the import's progress under this name")
@@ -87,8 +87,8 @@ gone from the database lose their access until the rows return.`,
 		if run.o.MostSuspended, err = mostSuspended(cmd); err != nil {
 			return err
 		}
-		run.o.KeepMissing = !*suspendMissing
-		run.o.FileIsComplete = *suspendMissing && f.Changed("suspend-missing")
+		run.o.KeepMissing = !*suspendMissing && f.Changed("suspend-missing")
+		run.o.FileIsComplete = *suspendMissing
 		return run.do(cmd)
 	}
 	cmd.AddCommand(importMappingCommand(), importTestLoginCommand(), syncCommand(), verifyCommand())
