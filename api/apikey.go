@@ -40,6 +40,9 @@ type APIKey struct { //nolint:revive // a Key signs tokens
 	LastFour string `json:"last_four,omitzero"`
 	// Whether a newer key has replaced this one, which works only until expires_at.
 	Rotated bool `json:"rotated,omitzero"`
+	// Since when an import has paused the key, because its row is missing or its owner is disabled. The key ends unless
+	// both return within 30 days.
+	PausedSince *time.Time `json:"paused_since,omitzero"`
 	// The user or service that owns the key. Only the list of all keys has this field.
 	Owner *CredentialParty `json:"owner,omitzero"`
 }

@@ -59,6 +59,10 @@ type SuspendedAPIKeys struct {
 type SuspendedAPIKeysRequest struct {
 	IDs []string `json:"ids,omitzero"` // The ID of each suspended key to select.
 	All bool     `json:"all,omitzero"` // Set to true to select all suspended keys.
+	// With `all`: stop after this many keys. Repeat the request with `after` until its response has no keys.
+	Limit int `json:"limit,omitzero"`
+	// With `all`: select only the keys that follow this one, which is the last ID in the previous response.
+	After string `json:"after,omitzero"`
 }
 
 // APIKeysChanged is the list of suspended API keys that were resumed or revoked.

@@ -50,9 +50,12 @@ type ImportRequest struct {
 	APIKeys  []ImportAPIKey  `json:"api_keys,omitempty"` // The API keys to import. Their owners must exist.
 	Sessions []ImportSession `json:"sessions,omitempty"`
 	Deleted  []ImportDeleted `json:"deleted,omitempty"`
+	// Set to true if the API keys in `deleted` must never be imported, even those that Keystone has not seen yet.
+	KeysEndForGood bool `json:"keys_end_for_good,omitempty"`
 
 	// The scopes, roles and groups whose rows are gone. They lose the scopes, roles and parents that this import gave
 	// them, until a row with the same ID or name arrives. Their holders lose them through their own rows.
+	// An API key in this list doesn't work until its row arrives again, and ends after 30 days.
 	Paused []ImportDeleted `json:"paused,omitempty"`
 	// The scopes, roles, groups, users and clients that you have written from Keystone into the source. They belong to
 	// this import from now on, unless another import has them, and their next rows count as changed.

@@ -9,7 +9,11 @@ type ImportAPIKey struct {
 	KeyHash  string `json:"key_hash"`
 	UserID   string `json:"user_id,omitempty"`   // The ID of the imported user who owns the key.
 	ClientID string `json:"client_id,omitempty"` // The client_id of the service that owns the key, if no user does.
-	// The client_id of the application or API that a user's key is for. Required with `user_id`.
+	// The organization that owns the key, named as in a user's row. Its keys belong to one robot, which Keystone creates.
+	Organization      string   `json:"organization,omitempty"`
+	OrganizationTitle string   `json:"organization_title,omitempty"` // The title that the organization gets if it is new.
+	Roles             []string `json:"roles,omitempty"`              // The roles that the organization's robot gets if it is new.
+	// The client_id of the application or API that the key is for. Required with `user_id` or `organization`.
 	Application string `json:"application,omitempty"`
 	Name        string `json:"name,omitempty"` // A name that says what the key is for.
 	// The scopes that the key grants while its owner has them. "*" stands for all scopes that the owner has now.

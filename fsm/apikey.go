@@ -67,7 +67,7 @@ func (c *CreateAPIKey) apply(tx *store.Tx, m Meta) (any, error) {
 
 	_, sameID := tx.APIKey(k.ID)
 	_, sameSecret := tx.APIKeyByDigest(k.Digest)
-	switch live := access.APIKeysOf(moment, k.Owner); {
+	switch live := access.UnpausedAPIKeysOf(moment, k.Owner); {
 	case sameID || sameSecret:
 		return nil, iam.Errorf(iam.Conflict, "Keystone generated an API key whose id or secret is already in use. Try again to get a different key.")
 	case k.Device && len(access.DevicePasswordsOf(moment, k.Owner)) >= iam.MaxDevicePasswords:

@@ -36,6 +36,9 @@ func changeClient(tx *store.Tx, m Meta, old iam.Client, n *iam.Client, c clientC
 
 	endRobotKeysAt(tx, m, old, *n, c)
 	tx.PutClient(*n)
+	if !old.ID.IsZero() && !old.Active && n.Active {
+		returnKeysOf(tx, m, n.ID)
+	}
 	if signsOut {
 		ended = endSessionsOfClient(tx, m, n.ClientID)
 	}

@@ -72,6 +72,9 @@ func changeUser(tx *store.Tx, m Meta, old, next iam.User, c cause) iam.User {
 	endKeysOfRobot(tx, old, next)
 	tx.PutUser(next)
 
+	if exists && !old.Active && next.Active {
+		returnKeysOf(tx, m, next.ID)
+	}
 	if exists && c.has(m, applicationsEnd) {
 		withdrawApplications(tx, m, old, next)
 	}

@@ -77,6 +77,8 @@ type Meta struct {
 	inferred bool
 	// suspendsKeys says that API keys and device passwords are suspended instead of removed; see feeding.signingOut.
 	suspendsKeys bool
+	// sparesImportedKeys says that imported API keys outlast a sign-out; see importing.sparingKeysOfUser.
+	sparesImportedKeys bool
 	// feedBegan is the log index of BeginFeed, in the steps that apply the feed; see indexForReviews.
 	feedBegan uint64
 	// begun is store.Tx.Changed before the command. Earlier changes belong to other entries of the batch.

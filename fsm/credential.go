@@ -197,7 +197,7 @@ func removeCredentials(tx *store.Tx, m Meta, owner iam.ID, of iam.CredentialType
 			return
 		}
 		removeAPIKeys(tx, owner, func(k iam.APIKey) bool {
-			return k.Type() == of && !access.KeyOutlasts(&tx.Reader, k, event)
+			return k.Type() == of && !access.KeyOutlasts(&tx.Reader, k, event) && !isSparedImportedKey(tx, m, k)
 		})
 	case iam.TypeSSHKey:
 		removeMatchingSSHKeys(tx, m, owner, func(iam.SSHKey) bool { return true })

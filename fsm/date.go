@@ -55,4 +55,5 @@ func removeEndedAPIKeys(tx *store.Tx, m Meta, owner iam.ID) {
 		moment = momentOf(tx, m)
 	}
 	removeAPIKeys(tx, owner, func(k iam.APIKey) bool { return access.APIKeyEnded(moment, k) })
+	endSurplusPausedKeys(tx, m, owner)
 }

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -16,22 +17,35 @@ import (
 // An imported API key is an ordinary key, with a record under iam.ImportedKeyID. The record is never deleted, so a key
 // that has ended does not return. Nobody can edit a key in Keystone, so its fields simply follow the source.
 
-func idOfImportedKey(k iam.APIKey) iam.ID { return iam.ImportedKeyID(k.Digest) }
+// ImportedAPIKey is an API key of another system.
+type ImportedAPIKey struct {
+	iam.APIKey
+	// Organization, if not nil, owns the key through its robot. Roles are the names of a new robot's roles.
+	Organization *NamedOrganization `cbor:"2341,keyasint,omitzero" since:"13"`
+	Roles        []string           `cbor:"2342,keyasint,omitempty" since:"13"`
+}
 
-func checkImportedAPIKey(k iam.APIKey) error {
+func idOfImportedKey(k ImportedAPIKey) iam.ID { return iam.ImportedKeyID(k.Digest) }
+
+func checkImportedAPIKey(k ImportedAPIKey) error {
+	isOfOrganization := k.Organization != nil && !k.Organization.IsNone()
+	owners := slices.DeleteFunc([]bool{!k.Owner.IsZero(), k.Service, isOfOrganization}, func(has bool) bool { return !has })
+
 	switch {
 	case k.ID.IsZero() || len(k.Digest) != sha256.Size || k.Type() != iam.TypeAPIKey:
 		return iam.Invalid("key_hash", "must be a SHA-256 hash")
-	case k.Service != k.Owner.IsZero() || (k.Service && k.ClientID == ""):
-		return iam.Invalid("user_id", "or client_id must name the key's owner, but not both")
+	case len(owners) != 1 || (k.Service && k.ClientID == "") || isOfOrganization != (k.Organization != nil):
+		return iam.Invalid("user_id", "or client_id or organization must name the key's owner, but only one of them")
 	case k.ClientID == "":
-		return iam.Invalid("application", "is missing. A user's key needs the client_id of an application or API")
+		return iam.Invalid("application", "is missing. It must be the client_id of the key's application or API")
 	}
 
-	if err := iam.CheckText("application", k.ClientID, 255); err != nil {
-		return err
-	}
-	return k.Check()
+	return cmp.Or(
+		iam.CheckText("application", k.ClientID, 255),
+		k.Organization.check(),
+		checkReferencedNames("roles", k.Roles),
+		k.Check(),
+	)
 }
 
 // LiveImportedKey returns the API key of an import's record, unless the key has ended.
@@ -47,7 +61,7 @@ func MergeImportedKey(r *store.Reader, old, row iam.APIKey) iam.APIKey {
 	if k.Service {
 		client, _ := r.ClientByClientID(k.ClientID)
 		k.Owner = client.ID
-	} else if _, isImported := r.Imported(iam.ImportUser, k.Owner); !isImported || !r.HasUser(k.Owner) {
+	} else if !mayOwnImportedKeys(r, k.Owner) {
 		k.Owner = iam.ID{} // whoever can write to the source must not get a key to an account that was created here
 	}
 
@@ -67,6 +81,15 @@ func MergeImportedKey(r *store.Reader, old, row iam.APIKey) iam.APIKey {
 
 	k.Scope = slices.Compact(slices.Sorted(slices.Values(k.Scope)))
 	return k
+}
+
+func mayOwnImportedKeys(r *store.Reader, user iam.ID) bool {
+	if _, isImported := r.Imported(iam.ImportUser, user); isImported {
+		return r.HasUser(user)
+	}
+
+	u, _ := r.User(user)
+	return isImportedRobot(u)
 }
 
 func scopesOfKeyOwner(r *store.Reader, k iam.APIKey) (names []string) {
@@ -93,19 +116,33 @@ func KeyAwaitsOwner(r *store.Reader, k iam.APIKey) bool {
 }
 
 // apiKey imports an API key.
-func (b *importing) apiKey(row iam.APIKey) {
-	id, moment := idOfImportedKey(row), momentOf(b.tx, b.m)
+func (b *importing) apiKey(sent ImportedAPIKey) {
+	row, id, moment := sent.APIKey, idOfImportedKey(sent), momentOf(b.tx, b.m)
 	rec, known := b.tx.Imported(iam.ImportAPIKey, id)
 	old, isLive := LiveImportedKey(moment, rec)
 	if known && !isLive {
-		b.skipAPIKey(id, "", "the key is skipped, because it has expired or was revoked in Keystone")
+		b.skipAPIKey(id, "", "the key is skipped, because it has expired or was revoked")
 		return
 	}
 	if !known {
 		old = iam.APIKey{ID: row.ID, Digest: row.Digest, CreatedAt: b.m.At}
 	}
 
+	if sent.Organization != nil {
+		var hasRobot bool
+		if row.Owner, hasRobot = b.robotForKey(id, sent); !hasRobot {
+			if known && sent.WithOwner(b.organizations).Owner != old.Owner {
+				b.takeKeyFromOwner(rec, old)
+			}
+			return
+		}
+	}
+
 	k := MergeImportedKey(&b.tx.Reader, old, row)
+	if k.PausedSince != 0 && !KeyAwaitsOwner(&b.tx.Reader, k) {
+		k.PausedSince = 0
+	}
+
 	k.LastUsed = max(k.LastUsed, min(row.LastUsed, b.m.At))
 	holder, isTaken := b.tx.APIKeyByDigest(k.Digest)
 	_, hasSameID := b.tx.APIKey(k.ID)
@@ -118,12 +155,15 @@ func (b *importing) apiKey(row iam.APIKey) {
 	case len(k.Scope) > iam.MaxAPIKeyScopes:
 		b.refuse(iam.ImportAPIKey, id, "scopes", fmt.Sprintf("must have at most %d entries", iam.MaxAPIKeyScopes))
 		return
+	case old.PausedSince != k.PausedSince && len(access.UnpausedAPIKeysOf(moment, k.Owner)) >= iam.MaxAPIKeys:
+		b.refuse(iam.ImportAPIKey, id, "key_hash", fmt.Sprintf(ownerIsFull, iam.MaxAPIKeys))
+		return
 	case known && !isMoved:
 	case b.admitsAPIKey(id, old, k):
 		k.Index = b.m.Index
 	default:
-		if known && k.Owner != old.Owner { // the source has taken it from its owner
-			b.revokeAPIKey(old)
+		if known && k.Owner != old.Owner {
+			b.takeKeyFromOwner(rec, old)
 		}
 		return
 	}
@@ -135,6 +175,21 @@ func (b *importing) apiKey(row iam.APIKey) {
 
 	b.noteScopesOfKey(k)
 	b.done(iam.ImportAPIKey, id, b.putAPIKey(old, k, known))
+}
+
+const ownerIsFull = "the key's owner already has %d API keys"
+
+// takeKeyFromOwner stops a key that the source has given to somebody who can't have it. The mapping may be at fault.
+func (b *importing) takeKeyFromOwner(rec iam.Imported, k iam.APIKey) {
+	if _, isStored := b.tx.APIKey(k.ID); !isStored {
+		return
+	}
+
+	if b.m.Version.Has(iam.ImportedKeysPause) {
+		b.pauseUntilValidRow(rec, k)
+	} else {
+		b.revokeAPIKey(k)
+	}
 }
 
 func (b *importing) skipAPIKey(id iam.ID, rule iam.Rule, reason string) {
@@ -153,8 +208,11 @@ func (b *importing) admitsAPIKey(id iam.ID, old, k iam.APIKey) bool {
 	switch {
 	case isLockedDown: // the key may be the intruder's, so it must not arrive after the lock-down either
 		b.remember(iam.Imported{Kind: iam.ImportAPIKey, ID: id, Here: k.ID})
+		if !isNew && k.Owner != old.Owner {
+			b.revokeAPIKey(old)
+		}
 		b.skipAPIKey(id, "", "the key is skipped for good, because its owner is locked down")
-	case KeyAwaitsOwner(&b.tx.Reader, k):
+	case KeyAwaitsOwner(&b.tx.Reader, k), user.Robot && b.isHeldByOrganization(user):
 		b.skipAPIKey(id, iam.RuleOwnerAwaited, "the key is skipped, because its owner is disabled, deleted or not imported")
 	case k.Owner.IsZero():
 		b.refuseByRule(iam.ImportAPIKey, id, iam.RuleUnknown("client"), "client_id", "names no client. Create the client first")
@@ -162,8 +220,8 @@ func (b *importing) admitsAPIKey(id iam.ID, old, k iam.APIKey) bool {
 		b.skipAPIKey(id, "", "the key is skipped, because it has expired")
 	case !isNew && access.APIKeySuspended(&b.tx.Reader, old):
 		b.refuse(iam.ImportAPIKey, id, "key_hash", "the key is suspended after a restore. Resume it first")
-	case k.Owner != old.Owner && len(access.APIKeysOf(moment, k.Owner)) >= iam.MaxAPIKeys:
-		b.refuse(iam.ImportAPIKey, id, "key_hash", fmt.Sprintf("the key's owner already has %d API keys", iam.MaxAPIKeys))
+	case k.Owner != old.Owner && len(access.UnpausedAPIKeysOf(moment, k.Owner)) >= iam.MaxAPIKeys:
+		b.refuse(iam.ImportAPIKey, id, "key_hash", fmt.Sprintf(ownerIsFull, iam.MaxAPIKeys))
 	default:
 		refusal, isRefused := errors.AsType[*iam.Error](access.AdmitAPIKey(moment, k))
 		if isRefused && len(refusal.Fields) > 0 {
@@ -190,6 +248,9 @@ func (b *importing) putAPIKey(old, k iam.APIKey, exists bool) (outcome string) {
 	old.LastUsed = k.LastUsed // a use alone is no change
 	outcome = outcomeOf(exists, bytes.Equal(store.Encode(&old), store.Encode(&k)))
 	details := append([]string{k.ID.String()}, difference(old.Scope, k.Scope, func(s string) string { return s })...)
+	if old.PausedSince != k.PausedSince {
+		details = append(details, "returned")
+	}
 
 	switch outcome {
 	case iam.ImportUnchanged:
@@ -210,11 +271,15 @@ func (b *importing) putAPIKey(old, k iam.APIKey, exists bool) (outcome string) {
 	return outcome
 }
 
-// deleteAPIKey revokes a key that its source has deleted, blocked or ended.
+// deleteAPIKey revokes a key that its source has blocked or ended, even if it has come through another import.
 func (b *importing) deleteAPIKey(id iam.ID) {
-	rec, _ := b.known(iam.ImportAPIKey, id)
+	rec, known := b.tx.Imported(iam.ImportAPIKey, id)
+	if !known && b.batch.KeysEndForGood {
+		b.remember(iam.Imported{Kind: iam.ImportAPIKey, ID: id})
+	}
+
 	k, isLive := LiveImportedKey(trustedMoment(b.tx, b.m), rec)
-	if !isLive {
+	if !isLive || (rec.Source != b.batch.Source && !b.m.Version.Has(iam.ImportedKeysPause)) {
 		b.done(iam.ImportAPIKey, id, iam.ImportUnchanged)
 		return
 	}

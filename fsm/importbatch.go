@@ -41,10 +41,12 @@ type ImportBatch struct {
 	// numbers.
 	FormerPosix []iam.FormerPosix `cbor:"600,keyasint,omitempty"`
 	// APIKeys are imported after their owners. The key of a service names its owner only by ClientID.
-	APIKeys []iam.APIKey `cbor:"1490,keyasint,omitempty"`
+	APIKeys []ImportedAPIKey `cbor:"1490,keyasint,omitempty"`
+	// KeysEndForGood keeps the API keys in Deleted from arriving later, even if they were never imported.
+	KeysEndForGood bool `cbor:"2340,keyasint,omitempty" since:"13"`
 	// Blocked are users and clients whose rows are too damaged to tell what access they have.
 	Blocked []BlockedAccount `cbor:"960,keyasint,omitempty"`
-	// Paused are scopes, roles and groups whose rows are gone; see pause.
+	// Paused are scopes, roles, groups and API keys whose rows are gone; see pause.
 	Paused []ImportedKey `cbor:"1553,keyasint,omitempty"`
 	// Exported are rows that an export has written into the source; see takeExported.
 	Exported []ImportedKey `cbor:"1554,keyasint,omitempty"`

@@ -119,12 +119,13 @@ func (s sieve) refuses(key ImportedKey, err error) bool {
 func (c *ImportBatch) checkKeys() error {
 	isAccount := func(key ImportedKey) bool { return key.Kind == iam.ImportUser || key.Kind == iam.ImportClient }
 	isNoRow := func(key ImportedKey) bool { return !isAccount(key) && !canBePaused(key.Kind) }
+	hasNoPause := func(key ImportedKey) bool { return key.Kind != iam.ImportAPIKey && !canBePaused(key.Kind) }
 
 	switch {
 	case len(c.Paused)+len(c.Exported) > iam.MaxImportRows:
 		return iam.Invalid("paused", "and \"exported\" must together have at most %d entries", iam.MaxImportRows)
-	case slices.ContainsFunc(c.Paused, func(key ImportedKey) bool { return !canBePaused(key.Kind) }):
-		return iam.Invalid("paused", "may list only scopes, roles and groups")
+	case slices.ContainsFunc(c.Paused, hasNoPause):
+		return iam.Invalid("paused", "may list only scopes, roles, groups and API keys")
 	case slices.ContainsFunc(c.Exported, isNoRow):
 		return iam.Invalid("exported", "may list only scopes, roles, groups, users and clients")
 	}
@@ -281,6 +282,7 @@ func (c *ImportBatch) withoutRows() *ImportBatch {
 		ProfileFields:    c.ProfileFields,
 		PartialFields:    c.PartialFields,
 		Omitted:          c.Omitted,
+		KeysEndForGood:   c.KeysEndForGood,
 	}
 }
 

@@ -237,7 +237,12 @@ func (b *importing) putClient(old, c iam.Client, exists bool) (outcome string) {
 		replaced, b.out.Revoked = iam.Client{}, true
 	}
 
-	revoked, _ := changeClient(b.tx, b.m, replaced, &c, clientCause{keepsDate: true, ownAudit: true})
+	m := b.sparingKeysOfClient(old, c)
+	revoked, _ := changeClient(b.tx, m, replaced, &c, clientCause{keepsDate: true, ownAudit: true})
+	if !c.Active {
+		b.pauseSparedKeys(m, c.ID)
+	}
+
 	b.out.Revoked = b.out.Revoked || revoked
 	b.auditClient(old, c)
 	return outcome

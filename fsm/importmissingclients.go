@@ -27,7 +27,7 @@ func (b *importing) settleKeysOfReturnedClient(old, c iam.Client) {
 	switch {
 	case old.Active: // an administrator has enabled it meanwhile
 	case !c.Active:
-		endCredentials(b.tx, b.m, c.ID, access.ClientRevoked)
+		endCredentials(b.tx, b.sparingKeysOfClient(old, c), c.ID, access.ClientRevoked)
 	case !endsLogins(old, c), keepsKeysInEntry(b.m, enabled, c):
 		sparePeoplesKeys(b.tx, b.m, old)
 	}

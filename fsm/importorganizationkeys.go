@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -42,6 +43,16 @@ func (n *NamedOrganization) check() error {
 		iam.CheckText("organization", n.Spelling, 100),
 		iam.CheckText("organization", n.Title, iam.MaxOrganizationTitle),
 	)
+}
+
+// WhySpellingDiffers returns "" unless a key has found an organization only because letter case is ignored.
+func WhySpellingDiffers(o iam.Organization, spelling string) string {
+	if o.ImportKey == "" || slices.Contains([]string{o.ImportKey, o.Name, o.Title}, spelling) {
+		return ""
+	}
+
+	return "differs only in letter case from \"" + o.ImportKey + "\", the key of the organization " + o.Name +
+		". If they are one organization, use that spelling. Otherwise change the key"
 }
 
 // IsNone tells whether the user belongs to no organization.

@@ -122,6 +122,11 @@ func (b *importing) listedBefore(m *userMerge, kind iam.ImportKind, ids []iam.ID
 }
 
 func (b *importing) pause(key ImportedKey) {
+	if key.Kind == iam.ImportAPIKey {
+		b.pauseMissingKey(key.ID)
+		return
+	}
+
 	rec, known := b.known(key.Kind, key.ID)
 	if !known || rec.Missing {
 		return

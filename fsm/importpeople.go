@@ -296,9 +296,9 @@ func (b *importing) writeUser(old, u iam.User, exists bool) (outcome string) {
 		return iam.ImportUnchanged
 	}
 
-	why := byImport
+	why, m := byImport, b.sparingKeysOfUser(old, u)
 	if u.PasswordChangedAt > old.PasswordChangedAt {
-		why.signsOutAs = &b.m
+		why.signsOutAs = &m
 	}
 	if why.signsOutAs != nil || demoted(b.m, old, u) || holdsLess(old, u) || changesMailbox(old, u) {
 		b.noteRevocation()
@@ -310,7 +310,10 @@ func (b *importing) writeUser(old, u iam.User, exists bool) (outcome string) {
 		b.tx.DeleteTicket(iam.SetupLink, u.ID)
 	}
 
-	changeUser(b.tx, b.m, old, u, why)
+	changeUser(b.tx, m, old, u, why)
+	if !u.Active {
+		b.pauseSparedKeys(m, u.ID)
+	}
 	return iam.ImportUpdated
 }
 

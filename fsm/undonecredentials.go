@@ -23,6 +23,7 @@ var credentialSlots = map[iam.CredentialSlot]credentialSlot{
 	iam.SlotRecoveryCodes:     slotOf(endUndoneCodes, bringBackCodes),
 	iam.SlotLink:              slotOf(endUndoneLink, bringBackLink),
 	iam.SlotAPIKey:            slotOf(endUndoneAPIKey, bringBackAPIKey),
+	iam.SlotImportedKey:       slotOf(endLaterImportedKey, allowLaterImportedKey),
 	iam.SlotSSHKey:            slotOf(endUndoneSSHKey, bringBackSSHKey),
 	iam.SlotConsent:           slotOf(endUndoneConsent, bringBackConsent),
 	iam.SlotAppointment:       slotOf(endUndoneAppointment, bringBackAppointment),
@@ -211,6 +212,23 @@ func bringBackAPIKey(tx *store.Tx, _ Meta, k iam.APIKey) bool {
 	}
 
 	tx.PutAPIKey(k)
+	return true
+}
+
+// endLaterImportedKey writes the record of a key that the restored state lacks, so that no import brings the key. It
+// needs no version rule, because a restore applies it before the cluster has other nodes.
+func endLaterImportedKey(tx *store.Tx, _ Meta, change iam.UndoneChange) (iam.Imported, bool) {
+	rec := iam.Imported{Kind: iam.ImportAPIKey, ID: change.Item, Source: change.Name}
+	_, exists := tx.Imported(rec.Kind, rec.ID)
+	if !exists {
+		tx.PutImported(rec)
+	}
+	return rec, !exists
+}
+
+// allowLaterImportedKey lets the next import bring the key.
+func allowLaterImportedKey(tx *store.Tx, _ Meta, rec iam.Imported) bool {
+	tx.DeleteImported(rec.Kind, rec.ID)
 	return true
 }
 

@@ -172,7 +172,7 @@ func TestKeysOfDjangoRESTFramework(t *testing.T) {
 	if said, err := a.node.Operator().ExplainToken(t.Context(), api.TokenQuestion{Token: oldKey("ann")}); said.Reason != "revoked" {
 		t.Errorf("the revoked key is explained as %+v, %v", said, err)
 	}
-	a.expectKey(false, oldKey("bob"), "after its row has returned")
+	a.expectKey(true, oldKey("bob"), "after its row has returned")
 	a.expectKey(false, oldKey("di"), "after a lock-down")
 
 	a.check(a.node.Client().Revoke(t.Context(), oldKey("cy")))
@@ -261,7 +261,7 @@ func TestKeysThatAreNotImported(t *testing.T) {
 	}
 }
 
-func TestLimitAndBrakeOfKeys(t *testing.T) {
+func TestLimitAndMissingRowsOfKeys(t *testing.T) {
 	t.Parallel()
 	key := func(n int) string { return fmt.Sprintf("the-key-with-the-number-%d", n) }
 	a := applicationWithKeys(t, `CREATE TABLE api_keys AS SELECT n, 'the-key-with-the-number-' || n AS key, 1 AS user_id,
@@ -273,18 +273,17 @@ func TestLimitAndBrakeOfKeys(t *testing.T) {
 	}
 	a.expectKey(false, key(21), "beyond the limit")
 
-	if err := a.syncKeys("DELETE FROM api_keys WHERE n > 10; UPDATE api_keys SET revoked = true WHERE n = 1"); err == nil {
-		t.Error("the sync does not report the brake")
-	}
-	if counts, report := a.importKeys(); counts.AtBrake != 10 {
-		t.Errorf("the import at the brake: %s", report)
+	a.expectKey(true, key(20), "before its row is gone")
+	a.check(a.syncKeys("DELETE FROM api_keys WHERE n > 15; UPDATE api_keys SET revoked = true WHERE n = 1"))
+	a.expectKey(false, key(20), "after a sync has missed many rows")
+	a.expectKey(false, key(1), "blocked")
+
+	testimport.Execute(t, a.url, "DELETE FROM api_keys WHERE n > 10")
+	if counts, report := a.importKeys(); counts.Updated != 5 || !strings.Contains(report, "paused") {
+		t.Errorf("the import: %s", report)
 	}
 
-	a.expectKey(true, key(20), "at the brake")
-	a.expectKey(false, key(1), "blocked while others are at the brake")
-
-	a.importKeys(func(o *importer.Options) { o.MostSuspended = 10 })
-	a.expectKey(false, key(20), "after the brake was released")
+	a.expectKey(false, key(15), "after an import has missed many rows")
 	a.expectKey(true, key(10), "with its row")
 	a.expectSame(true, "at the end")
 

@@ -134,9 +134,6 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 			if err := send.suspendMissing(groupCtx); err != nil {
 				return err
 			}
-			if err := send.deleteRows(groupCtx, schema.APIKeys); err != nil {
-				return err
-			}
 			return send.deleteRows(groupCtx, schema.Groups)
 		})
 	})
@@ -303,6 +300,7 @@ func (s *Sender) Send(ctx context.Context, r api.ImportRequest) (answer api.Impo
 	r.KeepFactorOwners = s.keepFactorOwners && len(r.Users) > 0
 	r.StrictFactors = s.strictFactors
 	r.ExactRoles = s.Source != nil && s.Source.Exported && len(r.Users) > 0
+	r.KeysEndForGood = s.Source != nil && s.Source.Exported && slices.ContainsFunc(r.Deleted, IsAPIKey)
 	if len(r.Users)+len(r.Groups) > 0 && s.barsAdministrators() {
 		r.Administrators = new(false)
 	}

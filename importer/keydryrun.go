@@ -59,6 +59,7 @@ func (c *keyContext) addTo(r *api.ImportRequest) {
 			need(slices.Concat(u.Roles, u.Groups)...)
 		}
 		need(k.UserID, k.ClientID, k.Application)
+		need(k.Roles...)
 	}
 
 	for _, g := range slices.Backward(c.rows.Groups) { // parents come first

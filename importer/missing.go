@@ -84,6 +84,9 @@ func keys(of *schema.Table, ids []string) (all []api.ImportDeleted) {
 	return all
 }
 
+// IsAPIKey tells whether a deleted or paused row is an API key.
+func IsAPIKey(row api.ImportDeleted) bool { return row.Kind == schema.APIKeys.Kind }
+
 // pauseMissing begins an import. Only a paused client, role or group gives its name up, or continues under a new ID.
 func (s *Sender) pauseMissing(ctx context.Context, read *source.Reader) error {
 	s.deleted = map[*schema.Table][]string{}
@@ -100,19 +103,16 @@ func (s *Sender) pauseMissing(ctx context.Context, read *source.Reader) error {
 			s.deleted[of] = absent.Marked
 		}
 
-		isAccount := !slices.Contains(schema.Named, of)
-		if isAccount {
+		if !slices.Contains(schema.Named, of) {
 			absent.Marked = nil
 		}
 
 		ids := absent.ToPause()
 		switch {
-		case isAccount && len(ids) > cmp.Or(s.Options.MostSuspended, iam.MostVanished(len(absent.IDs))):
+		case of == schema.Clients && len(ids) > cmp.Or(s.Options.MostSuspended, iam.MostVanished(len(absent.IDs))):
 			s.Options.Say(fmt.Sprintf("%d of the %d rows imported from %s are gone. That looks like a mistake, so they still work. "+
 				"To end their access, add --most-suspended %[1]d.", len(ids), len(absent.IDs), of.Name))
 			s.Report.add(&source.Batch{Kind: of.Kind}, api.ImportResponse{RefusalEffects: api.RefusalEffects{AtBrake: len(ids)}})
-		case of == schema.APIKeys:
-			s.deleted[of] = ids
 		default:
 			err = s.pause(ctx, of, ids)
 		}
@@ -134,7 +134,7 @@ func (s *Sender) pause(ctx context.Context, of *schema.Table, all []string) erro
 	return nil
 }
 
-// PauseRequest pauses clients, scopes, roles or groups.
+// PauseRequest pauses clients, scopes, roles, groups or API keys.
 func PauseRequest(of *schema.Table, ids []string) api.ImportRequest {
 	if of == schema.Clients { // with DeletesLater, their API keys return with their rows
 		return api.ImportRequest{BlockedClients: ids, RowsMissing: true, DeletesLater: true}

@@ -25,7 +25,8 @@ func (r *Reader) APIKeyByDigest(digest []byte) (iam.APIKey, bool) {
 
 // APIKeysOf returns the API keys, device passwords and SSH certificates of a user or a client, oldest first.
 func (r *Reader) APIKeysOf(owner iam.ID) []iam.APIKey {
-	const most = iam.MaxKeysInRotation + iam.MaxDevicePasswords + iam.MaxSSHCertificates
+	const paused = iam.MaxAPIKeys
+	const most = iam.MaxKeysInRotation + paused + iam.MaxDevicePasswords + iam.MaxSSHCertificates
 	return apiKeys.under(r, "api_keys_by_owner", owner[:], most)
 }
 

@@ -37,6 +37,7 @@ var timeFields = map[string]timeKind{
 	"MadeCredential.At": byClock, "MadeCredential.ExpiresAt": chosen, // so that the row lasts at least as long as its credential
 
 	"APIKey.ExpiresAt": perRow, "APIKey.CreatedAt": byClock, "APIKey.LastUsed": byClock, "APIKey.InDoubtSince": byClock,
+	"APIKey.PausedSince":   byClock,
 	"Client.PreviousUntil": perRow, "Client.CreatedAt": byClock, "Client.UpdatedAt": byClock, "Client.LastUsed": byClock,
 	"Client.CacheLeaseSuspendedUntil": byClock, "OldSecret.Until": perRow,
 	"Consent.ExpiresAt": perRow, "Consent.GivenAt": byClock,

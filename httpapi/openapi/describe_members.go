@@ -227,6 +227,8 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"SSHKey.fingerprint": sampleSSHFingerprint, "SSHCertificate.fingerprint": sampleSSHFingerprint, "SSHAuthority.fingerprint": sampleSSHFingerprint,
 	"SSHKeyRequest.name": "Work laptop", "SSHKey.name": "Work laptop", "SSHKey.suspended": leftOut{}, "SSHKey.fed": leftOut{}, "ImportUser.ssh_keys": leftOut{},
 	"ImportRequest.api_keys": leftOut{}, "ImportAPIKey.key_hash": strings.Repeat("5f3a9c1e", 8),
+	"keys_end_for_good": leftOut{}, "ImportAPIKey.organization": leftOut{}, "ImportAPIKey.organization_title": leftOut{}, "ImportAPIKey.roles": leftOut{},
+	"APIKey.paused_since": leftOut{}, "SuspendedAPIKeysRequest.limit": leftOut{}, "SuspendedAPIKeysRequest.after": leftOut{},
 	"ImportRequest.former_posix": leftOut{}, "name_digests": []string{}, "ImportFormerPosix.numbers": []int{5001}, "ImportFormerPosix.is_group": false,
 	"SSHLoginRequest.client_id": "servers", "SSHCertificate.client_id": "servers", "SSHCertificate.serial": 4711, "SSHCertificate.posix_name": "ada",
 	"SSHCertificate.principal": "keystone:servers:ada", "SSHCertificate.certificate": "ssh-ed25519-cert-v01@openssh.com AAAA…", "SSHCertificateRequest.device_code": "ksd_AQAHm8k",

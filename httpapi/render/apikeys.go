@@ -23,6 +23,9 @@ func APIKey(k iam.APIKey) api.APIKey {
 	if !k.Service {
 		out.Application = k.ClientID
 	}
+	if k.PausedSince != 0 {
+		out.PausedSince = new(k.PausedSince.Std())
+	}
 	if k.LastUsed != 0 {
 		out.LastUsedAt = new(k.LastUsed.Std())
 	}

@@ -132,6 +132,10 @@ func (d *Draft) askAboutKeys(ctx context.Context, conn *pgx.Conn, _ *survey) err
 			q.Text += " To import them for the users in " + owner + ", answer with the client_id of their application or API, in brackets."
 			q.Choices[0] = Choice{"[CLIENT_ID]", "import the keys for this application or API"}
 		}
+		if tenant := o.named("organizationid", "organisationid", "orgid", "tenantid", "merchantid", "companyid"); tenant != "" {
+			q.Text += " If they belong to the organizations in " + tenant + ", and must outlast the people who made them, " +
+				"write the table api_keys into the mapping yourself, with organization: " + tenant + "."
+		}
 		if rows > 0 {
 			d.ask(q)
 		}

@@ -3,6 +3,7 @@ package export
 import (
 	"context"
 	"encoding/hex"
+	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/importer/schema"
@@ -12,7 +13,8 @@ import (
 )
 
 // Only imported API keys are exported. Keystone keeps no record of its own keys after they end, so an old export could
-// bring a revoked one back.
+// bring a revoked one back. An imported key that has ended leaves a row without a hash, so that the next cluster keeps it
+// out too. A paused or suspended key has no row, which pauses it there.
 
 var keyRecords = Kind[iam.Imported]{
 	page: func(r *store.Reader, after iam.ID, most int) []iam.Imported {
@@ -36,14 +38,22 @@ func (s *State) ImportedKeys(yield func(iam.Imported, iam.APIKey) bool) {
 }
 
 func (s *State) apiKeyRows(yield func([]any) bool) {
-	for rec, k := range s.ImportedKeys {
+	for rec := range keyRecords.All(s) {
+		k, isLive := s.ImportedKey(rec)
+		if isLive && (k.PausedSince != 0 || access.APIKeySuspended(s.Reader, k)) {
+			continue
+		}
+
 		user, application, client := text(k.Owner.String()), text(k.ClientID), text("")
 		if k.Service {
 			user, application, client = client, client, application
 		}
 
 		row := []any{[16]byte(rec.ID), hex.EncodeToString(k.Digest), user, application, client, k.Name, texts(k.Scope), k.ExpiresAt.Std()}
-		if !access.APIKeySuspended(s.Reader, k) && !yield(row) {
+		if !isLive {
+			row = []any{[16]byte(rec.ID), "", text(""), text(""), text(""), "ended", texts(nil), time.Unix(0, 0)}
+		}
+		if !yield(row) {
 			return
 		}
 	}

@@ -67,12 +67,17 @@ func (y *syncer) everything(ctx context.Context, from source.Position) error {
 				}
 			}
 
+			if err := y.stopLostKeysWhenDue(groupCtx, &b.Request); err != nil {
+				return err
+			}
+
 			more, err := y.ship(groupCtx, b, api.ConflictSkip, true)
 			if err != nil {
 				return err
 			}
 
 			waits = append(waits, more...)
+			y.tell()
 		}
 		return groupCtx.Err()
 	})
@@ -82,9 +87,15 @@ func (y *syncer) everything(ctx context.Context, from source.Position) error {
 	}
 
 	y.isFailing = false
-	y.status.set(func(*Status) { y.status.compared = began })
-	y.seen.forgetOldNotes()
 	y.heldBack = len(y.doubts) > 0
+	y.status.set(func(*Status) {
+		y.status.compared = began
+		if !y.heldBack {
+			y.status.complete = began
+		}
+	})
+
+	y.seen.forgetOldNotes()
 	y.nextComparison = time.Now().Add(max(y.o.FullEvery, y.comparisons.restAfter(began)))
 	if err := y.read.WithRetries(ctx, func(conn *pgx.Conn) error { return y.settle(ctx, conn, waits) }); err != nil {
 		return err

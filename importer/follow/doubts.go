@@ -89,7 +89,7 @@ func (y *syncer) holdBack(r *api.ImportRequest) (users, clients []string) {
 		case schema.Clients.Kind:
 			clients = append(clients, d.ID)
 		}
-		return d.Kind != schema.Tokens.Kind && d.Kind != schema.APIKeys.Kind // keys have passed their own brake
+		return d.Kind != schema.Tokens.Kind && !importer.IsAPIKey(d)
 	})
 	switch {
 	case y.doubts[iam.SyncDoubtsEmptyTable] != nil, y.doubts[iam.SyncDoubtsUnreadable] != nil, y.source.HasIncompleteRows:
@@ -113,7 +113,7 @@ func dropAllButBlocks(r *api.ImportRequest) {
 	}
 
 	r.RefusedUsers = nil
-	r.Paused = nil
+	r.Paused = slices.DeleteFunc(r.Paused, func(d api.ImportDeleted) bool { return !importer.IsAPIKey(d) })
 }
 
 // reportWhenDue tells the cluster that a continuous sync is alive, and which doubts it has.

@@ -62,7 +62,7 @@ func (y *syncer) beginUnreadable(ctx context.Context, cause error) {
 	if !y.o.UntilIdle {
 		y.withdraw(ctx, y.o.Method != Polling)
 	}
-	y.status.set(func(s *Status) { s.Method, s.Phase = Polling, following })
+	y.status.beginPolling(following)
 	y.seen = newSeen()
 }
 
@@ -82,12 +82,12 @@ func (y *syncer) revokeUntilReadable(ctx context.Context, cause error) error {
 		return cause
 	}
 
-	for since := time.Now(); errors.As(cause, new(source.UnreadableError)); {
+	for errors.As(cause, new(source.UnreadableError)) {
 		began := time.Now()
 		if cause = y.everything(ctx, source.Position{}); errors.As(cause, new(source.UnreadableError)) {
 			y.warnOfBlindness(ctx, y.revokeByWhatIsLeft(ctx))
 		}
-		if err := y.rest(ctx, since, max(y.o.Every, y.polls.restAfter(began))); err != nil {
+		if err := y.rest(ctx, max(y.o.Every, y.polls.restAfter(began))); err != nil {
 			return err
 		}
 	}
@@ -99,7 +99,7 @@ func (y *syncer) revokeUntilReadable(ctx context.Context, cause error) error {
 	return cause
 }
 
-// revokeByWhatIsLeft compares the users and the clients, without the tables that are linked to them.
+// revokeByWhatIsLeft compares the users, clients and API keys, without the tables that are linked to them.
 func (y *syncer) revokeByWhatIsLeft(ctx context.Context) error {
 	planned := y.source
 	conn, err := postgres.Dial(ctx, planned.Config)

@@ -96,9 +96,12 @@ func (y *syncer) lossOf(ctx context.Context, s *schema.Table) (l loss, err error
 	switch s {
 	case schema.Tokens:
 		l.deleted = slices.Concat(a.Missing, a.Marked)
-	case schema.APIKeys: // a row that says that its key has ended needs no brake, and is sent with the others
-		a.Marked = nil
-		l = loss{deleted: a.Missing, news: len(a.Missing)}
+	case schema.APIKeys: // they have no brake, and don't wait for the end of the comparison
+		l.deleted, a.Marked = a.Marked, nil
+		l.paused = a.ToPause()
+		y.keyMarks, err = y.read.KeyMarks(ctx)
+		y.nextKeyPoll = time.Now().Add(y.o.Every)
+		return l, err
 	case schema.Users:
 		l, err = y.sortUsers(ctx, a)
 	default:
@@ -116,9 +119,6 @@ func (y *syncer) lossOf(ctx context.Context, s *schema.Table) (l loss, err error
 	deletesFew := len(l.deleted) <= cmp.Or(y.o.MaxDeleted, iam.MostVanished(imported))
 	if !deletesFew || !slices.Contains(schema.Named, s) {
 		l.tooMany = tooMany
-	}
-	if l.tooMany != nil && s == schema.APIKeys { // holdBack lets their revocations pass
-		l.deleted = nil
 	}
 
 	if tooMany == nil && (isAllowed || s != schema.Users) {

@@ -190,7 +190,7 @@ func (y *syncer) poll(ctx context.Context) error {
 	y.seen = newSeen()
 	y.kept = syncPlace{phase: polling}
 	y.part++
-	y.status.set(func(s *Status) { s.Method, s.Phase = Polling, copying })
+	y.status.beginPolling(copying)
 	var since time.Time // all changes up to this time, by the source's clock, are known
 	y.nextComparison = time.Time{}
 	for {
@@ -206,21 +206,22 @@ func (y *syncer) poll(ctx context.Context) error {
 			y.status.set(func(s *Status) { s.Phase = following })
 		}
 
-		y.polled(began)
+		y.status.set(func(*Status) { y.status.polled = began })
+		y.tell()
 		if y.o.UntilIdle && !full && y.seen.sent <= 0 {
 			return nil
 		}
 		if y.o.UntilIdle && full {
 			continue
 		}
-		if err := y.rest(ctx, began, max(y.o.Every, y.polls.restAfter(began))); err != nil {
+		if err := y.rest(ctx, max(y.o.Every, y.polls.restAfter(began))); err != nil {
 			return err
 		}
 	}
 }
 
 // rest waits, and reports the lag every second.
-func (y *syncer) rest(ctx context.Context, polled time.Time, d time.Duration) error {
+func (y *syncer) rest(ctx context.Context, d time.Duration) error {
 	for end := time.Now().Add(d); ; {
 		left := time.Until(end)
 		if left <= 0 {
@@ -230,16 +231,11 @@ func (y *syncer) rest(ctx context.Context, polled time.Time, d time.Duration) er
 			return err
 		}
 
-		y.polled(polled)
+		y.tell()
 		if err := y.showSignOfLife(ctx); err != nil {
 			return err
 		}
 	}
-}
-
-func (y *syncer) polled(at time.Time) {
-	y.status.set(func(s *Status) { s.LagSeconds = time.Since(at).Seconds() })
-	y.tell()
 }
 
 // cycle does one poll, or with full one comparison of all rows.
@@ -256,6 +252,9 @@ func (y *syncer) cycle(ctx context.Context, full bool, since *time.Time) error {
 	}
 	if !full {
 		err = y.updated(ctx, since.Add(-y.o.Overlap))
+	}
+	if !full && err == nil { // after their owners
+		err = y.pollKeys(ctx)
 	}
 	if full || errors.As(err, new(*MassDeletionError)) {
 		err = y.compareAll(ctx)
@@ -296,7 +295,7 @@ func (y *syncer) updated(ctx context.Context, since time.Time) error {
 	p, gone := &request{y: y}, map[*schema.Table][]string{}
 	for _, s := range schema.SendOrder {
 		t := y.source.Tables[s]
-		if t == nil || (s == schema.Tokens && !y.o.Sessions) {
+		if t == nil || s == schema.APIKeys || (s == schema.Tokens && !y.o.Sessions) {
 			continue
 		}
 

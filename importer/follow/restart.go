@@ -42,7 +42,7 @@ func Open(ctx context.Context, url string, m mapping.Mapping, o Options) (*impor
 	y.beginUnreadable(ctx, cause)
 	defer y.reportEnd(ctx, false)
 
-	for since, began := time.Now(), time.Now(); ; began = time.Now() {
+	for began := time.Now(); ; began = time.Now() {
 		if left, err = importer.OpenRemainder(ctx, url, m); err == nil {
 			left.SetName(o.Name)
 			y.source = left
@@ -58,7 +58,7 @@ func Open(ctx context.Context, url string, m mapping.Mapping, o Options) (*impor
 			return source, nil
 		}
 
-		err = y.rest(ctx, since, max(o.Every, y.polls.restAfter(began)))
+		err = y.rest(ctx, max(o.Every, y.polls.restAfter(began)))
 		if errors.Is(err, importer.ErrElsewhere) {
 			err = y.awaitTurn(ctx)
 			y.seen = newSeen()

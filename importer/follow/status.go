@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"errors"
 	"sync"
 	"time"
@@ -18,7 +19,7 @@ type Status struct {
 	Phase        string    `json:"phase"`  // copying or following
 	At           time.Time `json:"at"`
 	LagBytes     int64     `json:"lag_bytes"`            // of the source's log that the cluster lacks; 0 when polling
-	LagSeconds   float64   `json:"lag_seconds"`          // since the oldest change that the cluster lacks, or since the last poll
+	LagSeconds   float64   `json:"lag_seconds"`          // the age of the oldest change that the cluster may lack
 	SlotBytes    int64     `json:"slot_bytes,omitempty"` // of log that the source retains for the slot
 	LSN          string    `json:"lsn,omitempty"`        // up to which the cluster has everything
 	Transactions int64     `json:"transactions"`         // of the source, in this run
@@ -34,6 +35,8 @@ type Status struct {
 	FailedRows int `json:"-"`
 	// ComparedSecondsAgo is the age of the last comparison of all rows, when polling. Only a comparison finds deleted rows and changed roles.
 	ComparedSecondsAgo float64 `json:"compared_seconds_ago,omitempty"`
+	// PolledSecondsAgo is the age of the last poll, which finds changed API keys and rows with a new updated_at.
+	PolledSecondsAgo float64 `json:"polled_seconds_ago,omitempty"`
 }
 
 // statusBoard holds the status that both the sync loop and the guard update.
@@ -43,7 +46,8 @@ type statusBoard struct {
 	lsn    pglogrepl.LSN // up to which the cluster has everything
 	oldest time.Time     // the commit time of the oldest change that the cluster lacks; zero if there is none
 
-	compared time.Time // when the last complete comparison began
+	// When the last poll began, the last comparison of all rows, and the last one that held nothing back.
+	polled, compared, complete time.Time
 }
 
 func (b *statusBoard) set(change func(*Status)) {
@@ -57,10 +61,21 @@ func (b *statusBoard) get(now time.Time) Status {
 	defer b.mu.Unlock()
 	s := b.status
 	s.At = now.UTC().Truncate(time.Millisecond)
-	if s.Method == Polling && !b.compared.IsZero() {
-		s.ComparedSecondsAgo = now.Sub(b.compared).Seconds()
+	age := func(of time.Time) float64 { return now.Sub(cmp.Or(of, now)).Seconds() }
+	if s.Method == Polling {
+		s.LagSeconds, s.ComparedSecondsAgo, s.PolledSecondsAgo = age(b.complete), age(b.compared), age(b.polled)
 	}
 	return s
+}
+
+// beginPolling starts the lag's clock, unless the sync has polled before.
+func (b *statusBoard) beginPolling(phase string) {
+	b.set(func(s *Status) {
+		if s.Method != Polling {
+			b.complete = time.Now()
+		}
+		s.Method, s.Phase = Polling, phase
+	})
 }
 
 // behind records the cluster's position and the commit time of the oldest pending change.

@@ -91,7 +91,10 @@ type syncer struct {
 	tablesReviewed     time.Time             // see reviewTablesWhenDue
 	leaversReviewed    time.Time             // see deleteLeaversWhenDue
 
-	polls, comparisons pacer
+	polls, comparisons, keyPolls pacer
+
+	keyMarks    map[string]string // see pollKeys
+	nextKeyPoll time.Time         // see stopLostKeysWhenDue
 
 	tag         string // of this run; see syncPlace
 	startedOver bool
@@ -284,6 +287,10 @@ func (y *syncer) replicateOrPoll(ctx context.Context) error {
 	quick := "Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". "
 	if users := y.source.Tables[schema.Users]; !users.Reads("updated_at") || !users.IsTime(users.At["updated_at"]) {
 		quick = "The users have no timestamp updated_at, so a ban or a new password can take " + y.o.FullEvery.String() + " to arrive. "
+	}
+
+	if y.source.Tables[schema.APIKeys] != nil {
+		quick += "It checks all API keys every " + y.o.Every.String() + ". "
 	}
 
 	y.o.Say("The sync uses polling. " + quick +

@@ -211,9 +211,15 @@ const (
 	OrganizationTitleField = "organization_title"
 )
 
-// IsNamedField tells whether a field is an organization, phone number, locale or attribute.
+// RobotRolesField has the roles of the robot that gets an organization's API keys.
+const RobotRolesField = "roles"
+
+// IsNamedField tells whether a field is read only if the mapping names its column, such as an organization or a locale.
 func IsNamedField(shape *schema.Table, field string) bool {
 	isOrganization := field == OrganizationField || field == OrganizationTitleField
+	if shape == schema.MappedAPIKeys {
+		return isOrganization || field == RobotRolesField
+	}
 	return shape == schema.Users && (isOrganization || iam.IsProfileField(field))
 }
 

@@ -32,6 +32,9 @@ var (
 			{Name: "user_id", Most: iam.MaxExternalID},
 			{Name: "application", Most: 255},
 			{Name: "client_id", Most: 255},
+			{Name: "organization"},
+			{Name: "organization_title"},
+			{Name: "roles"},
 			{Name: "name", Most: 100},
 			{Name: "scopes", Most: 10_000},
 			{Name: "problem"},
@@ -41,7 +44,7 @@ var (
 		},
 	}
 
-	// APIKeysTarget has the API keys that imports have brought, and that still work.
+	// APIKeysTarget has the API keys that imports have brought. One that has ended has an empty hash.
 	APIKeysTarget = &Target{
 		Name:  "keystone_api_keys",
 		Owner: "id",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -22,13 +23,15 @@ import (
 // tells nothing about its secret.
 const keysQuery = `
 	WITH given AS (SELECT %s FROM %s),
-	identified AS (SELECT *, coalesce(left(encode(sha256(digest), 'hex'), 32), md5(concat_ws(' ', user_id, client_id, name,
-		row_number() OVER (PARTITION BY user_id, client_id, name, digest ORDER BY flaw, ended))))::uuid AS id FROM given),
+	identified AS (SELECT *, coalesce(left(encode(sha256(digest), 'hex'), 32), exported_id,
+		md5(concat_ws(' ', user_id, client_id, organization, name,
+		row_number() OVER (PARTITION BY user_id, client_id, organization, name, digest ORDER BY flaw, ended))))::uuid AS id FROM given),
 	single AS (SELECT DISTINCT ON (id) *, bool_or(ended) OVER same AS gone,
 		coalesce(flaw, CASE WHEN count(*) OVER same > 1 THEN 'twin' END) AS fault
-		FROM identified WINDOW same AS (PARTITION BY id) ORDER BY id, user_id, client_id, name)
+		FROM identified WINDOW same AS (PARTITION BY id) ORDER BY id, user_id, client_id, organization, name)
 	SELECT id, encode(digest, 'hex') AS key_hash, user_id, application, client_id, name, scopes, gone,
-		coalesce(fault, CASE WHEN row_number() OVER (PARTITION BY user_id, client_id, gone OR fault IS NOT NULL
+		organization, organization_title, roles,
+		coalesce(fault, CASE WHEN row_number() OVER (PARTITION BY user_id, client_id, organization, gone OR fault IS NOT NULL
 			ORDER BY greatest(last_used, created_at) DESC NULLS LAST, id) > %d THEN 'limit' END) AS problem,
 		expires_at AT TIME ZONE 'UTC' AS expires_at, last_used AT TIME ZONE 'UTC' AS last_used,
 		created_at AT TIME ZONE 'UTC' AS updated_at
@@ -42,7 +45,7 @@ var keyProblems = map[string][2]string{
 	"form":  {"key", "looks like a password hash, or has spaces, quotation marks, backslashes or characters outside ASCII"},
 	"end":   {"expires_at", "is not a valid date or time"},
 	"twin":  {"key_hash", "several rows have this key. Delete all but one"},
-	"limit": {"key_hash", fmt.Sprintf("its owner has %d keys that were used or created later, which is the limit", iam.MaxAPIKeys)},
+	"limit": {"key_hash", fmt.Sprintf("its owner would have over %d keys, which is the limit. Only those used or created last are imported", iam.MaxAPIKeys)},
 }
 
 // planAPIKeys plans the query over the mapped table of API keys, or else over that of an export.
@@ -82,10 +85,11 @@ func (s *Database) planAPIKeys(ctx context.Context, conn *pgx.Conn) (err error) 
 
 // selectKey returns the SELECT list that reads one row of a mapped table of API keys.
 func (s *Database) selectKey(t *Table) (string, error) {
-	hasOwner := t.Reads("client_id") || (t.Reads("user_id") && t.Reads("application"))
+	organization := namedText(t, mapping.OrganizationField)
+	hasOwner := t.Reads("client_id") || ((t.Reads("user_id") || organization != noText) && t.Reads("application"))
 	if !hasOwner || (!t.Reads("key_hash") && !t.Reads("key")) {
 		return "", errors.New("the table api_keys in the mapping needs the column key_hash or key. It also needs client_id, " +
-			"or user_id and application. For one application, use a query such as: SELECT *, 'shop' AS application FROM my_keys")
+			"or application with user_id or organization. For one application, use a query such as: SELECT *, 'shop' AS application FROM my_keys")
 	}
 
 	column := func(field string) postgres.Column {
@@ -127,7 +131,11 @@ func (s *Database) selectKey(t *Table) (string, error) {
 		digest + " AS digest",
 		"coalesce(" + flaw + ", CASE WHEN " + isUnreadable + " THEN 'end' END) AS flaw",
 		"(" + t.Gone + " OR (coalesce(" + expires + " <= now(), false) AND NOT " + isUnreadable + ")) AS ended",
-		text("user_id") + " AS user_id",
+		"CASE WHEN " + organization + " IS NULL THEN " + text("user_id") + " END AS user_id", // it may name the key's maker
+		organization + " AS organization",
+		namedText(t, mapping.OrganizationTitleField) + " AS organization_title",
+		namedText(t, mapping.RobotRolesField) + " AS roles",
+		exportedID(t) + " AS exported_id",
 		text("application") + " AS application",
 		client + " AS client_id",
 		text("name") + " AS name",
@@ -136,6 +144,28 @@ func (s *Database) selectKey(t *Table) (string, error) {
 		InstantOf(column("last_used")) + " AS last_used",
 		InstantOf(column("created_at")) + " AS created_at",
 	}, ", "), nil
+}
+
+const noText = "NULL::text"
+
+// namedText returns the SQL for a field that is read only if the mapping names its column.
+func namedText(t *Table, field string) string {
+	i := slices.IndexFunc(t.Named, func(f namedField) bool { return f.Field == field })
+	switch {
+	case i < 0:
+		return noText
+	case t.Named[i].Column.Category == "A":
+		return "to_json(" + postgres.Quote(t.Named[i].Column.Name) + ")::text"
+	}
+	return "nullif(btrim(" + t.Named[i].sql() + "), '')"
+}
+
+// exportedID returns the SQL for the ID of an export's key, which is all that is left of one that has ended.
+func exportedID(t *Table) string {
+	if t.Spec.Name != schema.APIKeysTarget.Name {
+		return noText
+	}
+	return "id::text"
 }
 
 // digestOfKey returns the SQL for a key's SHA-256, and for the problem if there is none. The rules for a plain key are

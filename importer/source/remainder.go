@@ -12,7 +12,8 @@ import (
 	"github.com/keystone-auth/keystone/importer/schema"
 )
 
-// WhatIsLeft returns a plan for the parts of the users and clients that can still be read. It is valid even with an error.
+// WhatIsLeft returns a plan for the parts of the users and clients that can still be read, and for the API keys if their
+// query still works. It is valid even with an error.
 func (s *Database) WhatIsLeft(ctx context.Context, conn *pgx.Conn) (left *Database, unread error) {
 	left = &Database{Config: s.Config, User: s.User, Tables: map[*schema.Table]*Table{}}
 	if s.Tables[schema.Users] == nil {
@@ -25,6 +26,14 @@ func (s *Database) WhatIsLeft(ctx context.Context, conn *pgx.Conn) (left *Databa
 			left.Tables[shape], err = t.remainder(ctx, conn)
 			unread = errors.Join(unread, s.Explain(ctx, err))
 		}
+	}
+
+	if keys := s.Tables[schema.APIKeys]; keys != nil && left.Tables[schema.Users] != nil {
+		_, err := conn.Exec(ctx, postgres.AllRowsOrFail+"; SELECT FROM "+keys.SQL()+" LIMIT 0")
+		if err == nil {
+			left.Tables[schema.APIKeys] = keys
+		}
+		unread = errors.Join(unread, s.Explain(ctx, err))
 	}
 	return left, unread
 }

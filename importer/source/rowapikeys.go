@@ -31,8 +31,12 @@ func (r *Row) APIKey() api.ImportAPIKey {
 		ClientID:    r.text("client_id"),
 		Application: r.text("application"),
 		Name:        r.text("name"),
-		Scopes:      r.scopesOfKey(value("scopes")),
+		Scopes:      r.listOfNames("scopes"),
 		LastUsed:    r.time("last_used"),
+	}
+	if k.Organization = strings.ToValidUTF8(value("organization"), "?"); k.Organization != "" {
+		k.OrganizationTitle = strings.ToValidUTF8(value("organization_title"), "?")
+		k.Roles = r.listOfNames("roles")
 	}
 	if user := value("user_id"); user != "" {
 		k.UserID = r.Table.IDOf(schema.Users, user).String()
@@ -42,15 +46,38 @@ func (r *Row) APIKey() api.ImportAPIKey {
 	return k
 }
 
-// scopesOfKey reads a JSON array, or names between spaces or commas.
-func (r *Row) scopesOfKey(text string) (scopes []string) {
+// listOfNames reads a JSON array, or names between spaces or commas.
+func (r *Row) listOfNames(field string) (names []string) {
+	text, _ := r.Value(field)
 	if !strings.ContainsAny(text, `[{"`) && text != "null" {
 		return strings.FieldsFunc(text, func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
 	}
-	if json.Unmarshal([]byte(text), &scopes) != nil {
-		r.refuse("scopes", "is not a list of names")
+	if json.Unmarshal([]byte(text), &names) != nil {
+		r.refuse(field, "is not a list of names")
 	}
-	return scopes
+	return names
+}
+
+// EndedKey is the mark of an API key whose row says that it has ended.
+const EndedKey = "ended"
+
+// KeyMarks returns a mark for each API key by its ID. A mark changes with its row, but not when the key is used.
+func (r *Reader) KeyMarks(ctx context.Context) (marks map[string]string, err error) {
+	t := r.Source.Tables[schema.APIKeys]
+	sql := `SELECT id::text, CASE WHEN gone THEN $1 ELSE
+		md5(ROW(user_id, application, client_id, organization, roles, name, scopes, problem, expires_at)::text) END FROM ` + t.SQL()
+
+	err = r.WithRetries(ctx, func(conn *pgx.Conn) error {
+		var id, mark string
+		marks = map[string]string{}
+		rows, _ := conn.Query(ctx, sql, EndedKey) // ForEachRow returns its error
+		_, err := pgx.ForEachRow(rows, []any{&id, &mark}, func() error {
+			marks[id] = mark
+			return nil
+		})
+		return err
+	})
+	return marks, err
 }
 
 func idOfAPIKey(k *api.ImportAPIKey) string {
@@ -63,6 +90,11 @@ func (r *Row) KeyLabel() string {
 	name, _ := r.Value("name")
 	client, _ := r.Value("client_id")
 	user, _ := r.Value("user_id")
+	if organization, isOwner := r.Value("organization"); isOwner {
+		title, _ := r.Value("organization_title")
+		client = "the organization " + cmp.Or(title, organization)
+	}
+
 	label := fmt.Sprintf("%.60s of %.100s", cmp.Or(name, "key"), cmp.Or(r.ownName, client, "user "+user))
 	return strings.ToValidUTF8(label, "?")
 }

@@ -50,7 +50,7 @@ func verifyAPIKeys(ctx context.Context, v *verifier, r *source.Reader) error {
 	for rec, k := range v.now.ImportedKeys {
 		if seen[rec.ID] {
 			v.kind.Cluster++
-		} else if rec.Source == v.o.Name {
+		} else if rec.Source == v.o.Name && !rec.Missing {
 			owner, _ := v.now.User(k.Owner)
 			v.kind.Cluster++
 			v.key = k.Name + " of " + cmp.Or(owner.Username, k.ClientID)
@@ -71,13 +71,14 @@ func (v *verifier) readKeyOwner(row *source.Row) api.ImportUser {
 
 // apiKey compares one key. If the source has the scopes of roles, a key lacks the same scopes on both sides.
 func (v *verifier) apiKey(s sourced[labelledKey], hasRoleScopes bool) {
-	row, _ := importmerge.APIKeyOf(s.row.ImportAPIKey)
+	sent, _ := importmerge.APIKeyOf(s.row.ImportAPIKey)
+	row := sent.WithOwner(&v.organizations)
 	rec, known := v.now.Imported(iam.ImportAPIKey, s.id)
 	here, isLive := v.now.ImportedKey(rec)
 	wanted := fsm.MergeImportedKey(v.now.Reader, here, row)
 
 	awaitsOwner := fsm.KeyAwaitsOwner(v.now.Reader, wanted)
-	hasWorkingOwner := v.usersOfSource[s.row.UserID] || (row.Service && !awaitsOwner)
+	hasWorkingOwner := v.usersOfSource[s.row.UserID] || (row.Service && !awaitsOwner) || sent.Organization != nil
 	worksAtSource := s.id == v.o.Sample || (hasWorkingOwner && !v.exported) // nobody presents keys to an export
 
 	var obstacle string
@@ -96,6 +97,7 @@ func (v *verifier) apiKey(s sourced[labelledKey], hasRoleScopes bool) {
 		v.add(s.id.String(), OnlyAtSource, "its owner is disabled in Keystone, or was not imported")
 	case isLive:
 		var f findings
+		f.differ("paused", rec.Missing)
 		f.differ("owner", wanted.Owner != here.Owner)
 		f.differ("application", wanted.ClientID != here.ClientID)
 		f.differ("name", wanted.Name != here.Name)

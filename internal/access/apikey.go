@@ -46,6 +46,9 @@ func KeyOfUserEnded(m Moment, k iam.APIKey, u iam.User) bool {
 	if epoch, _ := m.State.Epoch(); k.ExpiresAt <= m.Now || k.Index < epoch.APIKeysFrom() {
 		return true
 	}
+	if k.PausedSince != 0 && m.Now.Sub(k.PausedSince) > iam.SuspensionTime {
+		return true
+	}
 	if k.SSH != nil && sshCertificateEnded(m.State, k) {
 		return true
 	}
@@ -135,6 +138,11 @@ func APIKeysOf(m Moment, owner iam.ID) []iam.APIKey {
 	return slices.DeleteFunc(m.State.APIKeysOf(owner), func(k iam.APIKey) bool { return k.Type() != iam.TypeAPIKey || APIKeyEnded(m, k) })
 }
 
+// UnpausedAPIKeysOf is APIKeysOf without the keys that an import has paused, which don't count toward the limit.
+func UnpausedAPIKeysOf(m Moment, owner iam.ID) []iam.APIKey {
+	return slices.DeleteFunc(APIKeysOf(m, owner), func(k iam.APIKey) bool { return k.PausedSince != 0 })
+}
+
 // WorkingAPIKeys returns the keys of a user or a client that an introspection would accept, oldest first.
 func WorkingAPIKeys(m Moment, owner iam.ID) []iam.APIKey {
 	return slices.DeleteFunc(APIKeysOf(m, owner), func(k iam.APIKey) bool { return APIKeySuspended(m.State, k) || AdmitAPIKey(m, k) != nil })
@@ -147,6 +155,10 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	}
 	if k.SSH != nil {
 		return admitSSHCertificate(m, k)
+	}
+	if k.PausedSince != 0 {
+		return iam.Errorf(iam.Conflict, "The API key is paused, because the database that it was imported from "+
+			"has no valid row for it, or has disabled its owner.")
 	}
 
 	client := ClientNamed(m.State, k.ClientID)

@@ -59,6 +59,10 @@ type APIKey struct {
 	InDoubtSince Time `cbor:"1190,keyasint,omitempty"`
 	// DoubtEnded is the log index at which the access last returned. Earlier gaps in it don't end the key.
 	DoubtEnded uint64 `cbor:"1191,keyasint,omitempty"`
+
+	// PausedSince is when an import found the key's row missing, or its owner disabled. The key works again if both
+	// return within SuspensionTime.
+	PausedSince Time `cbor:"2340,keyasint,omitempty" since:"13"`
 }
 
 // Type tells whether the row is an API key, a device password or an SSH certificate.

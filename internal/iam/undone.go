@@ -134,7 +134,8 @@ const (
 	SlotFactor            CredentialSlot = "factor"
 	SlotRecoveryCodes     CredentialSlot = "recovery_codes"
 	SlotLink              CredentialSlot = "connected_account"
-	SlotAPIKey            CredentialSlot = "api_key" // also a device password
+	SlotAPIKey            CredentialSlot = "api_key"      // also a device password
+	SlotImportedKey       CredentialSlot = "imported_key" // an API key that was imported later; Item is its ImportedKeyID
 	SlotSSHKey            CredentialSlot = "ssh_key"
 	SlotConsent           CredentialSlot = "consent" // for the client in Item
 	SlotClientSecret      CredentialSlot = "client_secret"

@@ -39,3 +39,7 @@ const APIsChooseKeyMakers VersionRule = 13
 
 // KeysKeepLastFour means that a new API key is stored with the end of its secret.
 const KeysKeepLastFour VersionRule = 13
+
+// ImportedKeysPause means that an imported API key outlasts a new password at its source, and is paused instead of
+// revoked if the source disables its owner, or gives it to somebody who can't have it. Any import can revoke it.
+const ImportedKeysPause VersionRule = 13

@@ -8,20 +8,31 @@ import (
 	"strings"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // APIKeyOf converts the row of an API key. It leaves out the scopes that no key can have, and notes that. An invalid hash
 // or owner gives a key that the command refuses.
-func APIKeyOf(row api.ImportAPIKey) (k iam.APIKey, notes []iam.FieldError) {
+func APIKeyOf(row api.ImportAPIKey) (k fsm.ImportedAPIKey, notes []iam.FieldError) {
 	name, _ := iam.TidyText(strings.Join(strings.Fields(row.Name), " "), 100)
-	k = iam.APIKey{
+	k.APIKey = iam.APIKey{
 		ID:        iam.NewID(), // applications see it, so it must tell nothing about a weak secret
 		Service:   row.ClientID != "",
 		ClientID:  cmp.Or(row.ClientID, row.Application),
 		Name:      name,
 		ExpiresAt: iam.TimeOf(row.ExpiresAt),
 		LastUsed:  iam.TimeOf(row.LastUsed),
+	}
+
+	if withSingleSpaces(row.Organization) != "" {
+		named := api.UserDetails{Organization: &row.Organization}
+		if row.OrganizationTitle != "" {
+			named.OrganizationTitle = &row.OrganizationTitle
+		}
+
+		k.Organization, k.Roles = NamedOrganization(named), row.Roles
+		k.Organization.Spelling = spellingOf(row.Organization)
 	}
 
 	k.Owner, _ = iam.ParseID(row.UserID)
@@ -49,6 +60,11 @@ func (in *incomingBatch) apiKey(row api.ImportAPIKey) {
 	k, notes := APIKeyOf(row)
 	if len(row.KeyHash) != hex.EncodedLen(sha256.Size) || len(k.Digest) != sha256.Size { // it may be a plain key
 		in.refuse(iam.ImportAPIKey.String(), "", "key_hash", "must be a SHA-256 hash in hexadecimal")
+		return
+	}
+
+	if reason := whyKeyIsUnreadable(row.Organization); reason != "" {
+		in.refuse(iam.ImportAPIKey.String(), iam.ImportedKeyID(k.Digest).String(), "organization", reason)
 		return
 	}
 

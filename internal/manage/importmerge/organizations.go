@@ -137,9 +137,8 @@ func whyKeyIsRefused(state *store.Reader, source string, u *api.ImportUser) stri
 	named, spelling := NamedOrganization(u.UserDetails), spellingOf(*u.Organization)
 
 	o, _ := state.Organization(named.ID)
-	if o.ImportKey != "" && !slices.Contains([]string{o.ImportKey, o.Name, o.Title}, spelling) {
-		return "differs only in letter case from \"" + o.ImportKey + "\", the key of the organization " + o.Name +
-			". If they are one organization, use that spelling. Otherwise change the key"
+	if reason := fsm.WhySpellingDiffers(o, spelling); reason != "" {
+		return reason
 	}
 
 	reason := whyKeyIsUnreadable(*u.Organization)

@@ -66,16 +66,7 @@ func (s Service) Import(
 	withholdLostValues(r.RefusedUsers, withClaims)
 
 	in := readImport(r, s.Accounts.Login.Now())
-	in.batch.WithholdGains = r.WithholdGains
-	in.batch.OnlyCredentials = r.OnlyCredentials
-	in.batch.TrustPasswords = (r.WithholdGains || r.OnlyCredentials) && r.TrustPasswords
-	in.batch.UndatedPasswords = r.UndatedPasswords
-	in.batch.SuspendDisabled = r.SuspendDisabled
-	in.batch.RowsMissing = r.RowsMissing
-	in.batch.DeletesLater = r.RowsMissing && r.DeletesLater
-	in.batch.Sync = (*iam.ImportSync)(r.Sync)
-	in.batch.ConfirmedCopy = r.ConfirmedCopy
-	in.batch.Restrictions = r.Restrictions
+	in.addSyncOptions(r)
 	in.batch.Refused += settled.refused + len(unreadable)
 	in.notes = append(in.notes, unreadable...)
 	in.batch.Blocked = append(blocked, settled.disabled...)
@@ -128,6 +119,21 @@ func (s Service) nameUsers(notes []api.ImportNote) error {
 		}
 		return nil
 	})
+}
+
+// addSyncOptions copies the options with which a sync tells how far it trusts its source.
+func (in *incomingBatch) addSyncOptions(r api.ImportRequest) {
+	in.batch.WithholdGains = r.WithholdGains
+	in.batch.OnlyCredentials = r.OnlyCredentials
+	in.batch.TrustPasswords = (r.WithholdGains || r.OnlyCredentials) && r.TrustPasswords
+	in.batch.UndatedPasswords = r.UndatedPasswords
+	in.batch.SuspendDisabled = r.SuspendDisabled
+	in.batch.RowsMissing = r.RowsMissing
+	in.batch.KeysEndForGood = r.KeysEndForGood
+	in.batch.DeletesLater = r.RowsMissing && r.DeletesLater
+	in.batch.Sync = (*iam.ImportSync)(r.Sync)
+	in.batch.ConfirmedCopy = r.ConfirmedCopy
+	in.batch.Restrictions = r.Restrictions
 }
 
 // addSpellings tells the state machine how the keys of the users' organizations are spelled.

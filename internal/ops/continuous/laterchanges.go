@@ -57,7 +57,8 @@ func (e Extract) laterChanges(ctx context.Context, r *replay) (*backup.LaterChan
 	}
 
 	// Only a whole state shows which API keys its rules have ended.
-	if state.Rows["api_keys"] > 0 && l.seen != start {
+	hasKeys := state.Rows["api_keys"] > 0 || l.comparison.HasSeenLaterKeys()
+	if hasKeys && l.seen != start {
 		if err := l.readLastState(ctx); err != nil {
 			return nil, nil, err
 		}

@@ -54,7 +54,8 @@ type Comparison struct {
 	deleted    map[iam.ID]bool // subjects of the chosen state
 	lockedDown map[iam.ID]bool // also if the lock-down has ended
 	people     map[iam.ID]*person
-	newNames   map[iam.ID]string // of users whom the chosen state lacks
+	newNames   map[iam.ID]string           // of users whom the chosen state lacks
+	laterKeys  map[iam.ID]iam.UndoneChange // see noteLaterKey
 
 	// forked says that the rows now come from a restored cluster, which lacks changes without having taken them back.
 	forked bool
@@ -81,6 +82,7 @@ func Compare(chosen *store.Store) *Comparison {
 		lockedDown: map[iam.ID]bool{},
 		people:     map[iam.ID]*person{},
 		newNames:   map[iam.ID]string{},
+		laterKeys:  map[iam.ID]iam.UndoneChange{},
 	}
 }
 
@@ -170,6 +172,7 @@ func (c *Comparison) AddState(later *store.Store, forked bool) error {
 			}
 
 			s.compareStoredAPIKeys(now)
+			s.compareImportedKeys(now)
 		})
 	})
 }

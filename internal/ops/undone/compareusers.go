@@ -307,6 +307,9 @@ func (s *step) compareConsent(row store.RowChange) {
 
 func (s *step) compareAPIKey(row store.RowChange) {
 	was, existed := s.was.APIKey(idAt(row, 0))
+	if !existed {
+		s.noteLaterKey(row)
+	}
 	if !existed || was.SSH != nil || hasEnded(s.was, was, s.at) {
 		return
 	}
@@ -314,7 +317,9 @@ func (s *step) compareAPIKey(row store.RowChange) {
 		return // the application's suspension covers the key
 	}
 
-	isKept := row.Data != nil && decode[iam.APIKey](s, row).Rotated == was.Rotated // a rotation ends the key too
+	now := decode[iam.APIKey](s, row)
+	isNewlyPaused := was.PausedSince == 0 && now.PausedSince != 0
+	isKept := row.Data != nil && !isNewlyPaused && now.Rotated == was.Rotated // a rotation ends the key too
 	s.compareOwned(iam.SlotAPIKey, was.Owner, was.ID, isKept, titleOfKey(was))
 }
 

@@ -1,7 +1,9 @@
 package oauth
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -14,6 +16,9 @@ import (
 type KeyChoice struct {
 	IDs []string
 	All bool
+	// Limit, if not 0, and After divide All into pages.
+	Limit int
+	After string
 }
 
 // ResumeAPIKeys makes suspended keys work again, and returns their ids and the log index.
@@ -56,23 +61,24 @@ func (s *Service) settleSuspendedKeys(ctx context.Context, o fsm.Origin, by iam.
 }
 
 func (s *Service) chooseSuspendedKeys(ctx context.Context, choice KeyChoice) (chosen []iam.ID, err error) {
-	if choice.All == (len(choice.IDs) > 0) {
+	after, err := iam.ParseID(choice.After)
+	switch {
+	case choice.All == (len(choice.IDs) > 0):
 		return nil, iam.Invalid("ids", "must list at least one key. To choose all keys, leave this field out and set \"all\" to true")
-	}
-	if err := s.State.CatchUp(ctx); err != nil {
-		return nil, err
+	case choice.After != "" && err != nil:
+		return nil, iam.Invalid("after", "must be the ID of an API key")
+	case choice.Limit < 0:
+		return nil, iam.Invalid("limit", "must not be negative")
 	}
 
-	err = s.State.Read(func(r *store.Reader) error {
+	err = s.State.ReadLatest(ctx, func(r *store.Reader) error {
 		if choice.All {
-			for _, k := range access.SuspendedAPIKeys(s.moment(r)) {
-				chosen = append(chosen, k.ID)
-			}
+			chosen = suspendedKeysAfter(s.moment(r), after, cmp.Or(choice.Limit, math.MaxInt))
 		}
 
 		for i, text := range choice.IDs {
 			id, _ := iam.ParseID(text) // no key has the zero id
-			if k, exists := r.APIKey(id); !exists || access.APIKeyEnded(s.moment(r), k) || !access.APIKeySuspended(r, k) {
+			if k, exists := r.APIKey(id); !exists || !canBeResumed(s.moment(r), k) {
 				return iam.Invalid("ids", "must contain only suspended API keys. Entry %d is not a suspended key", i+1)
 			}
 			chosen = append(chosen, id)
@@ -80,6 +86,28 @@ func (s *Service) chooseSuspendedKeys(ctx context.Context, choice KeyChoice) (ch
 		return nil
 	})
 	return chosen, err
+}
+
+// suspendedKeysAfter reads no more keys than it must.
+func suspendedKeysAfter(m access.Moment, after iam.ID, most int) (ids []iam.ID) {
+	for len(ids) < most {
+		page := m.State.APIKeys(after, min(most-len(ids), fsm.MaxResumedKeys))
+		if len(page) == 0 {
+			break
+		}
+
+		for _, k := range page {
+			if canBeResumed(m, k) {
+				ids = append(ids, k.ID)
+			}
+		}
+		after = page[len(page)-1].ID
+	}
+	return ids
+}
+
+func canBeResumed(m access.Moment, k iam.APIKey) bool {
+	return access.APIKeySuspended(m.State, k) && !access.APIKeyEnded(m, k)
 }
 
 // IsSuspended tells whether a key that has not ended waits to be resumed.

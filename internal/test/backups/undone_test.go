@@ -451,3 +451,58 @@ func TestRestoreLeavesNoChangesBehindUnnoticed(t *testing.T) {
 		t.Errorf("got %+v (%v), want the abandoned state", again, err)
 	}
 }
+
+func TestKeyThatWasImportedAndRevokedLaterStaysOut(t *testing.T) {
+	testcluster.InParallel(t)
+	c, db := start(t, 1)
+	ctx, operator := t.Context(), c.Nodes[0].Operator()
+	must(operator.CreateClient(ctx, api.CreateClientRequest{ClientID: "job", Name: "Job"}))(t)
+
+	const revoked, needed = "the-key-that-is-revoked-later", "the-key-that-is-still-needed"
+	importKeys := func(name string) {
+		r := api.ImportRequest{Source: name, Cursor: "end", OnConflict: api.ConflictSkip}
+		for _, key := range []string{revoked, needed} {
+			r.APIKeys = append(r.APIKeys, api.ImportAPIKey{KeyHash: fmt.Sprintf("%x", secret.DigestOfAPIKey([]byte(key))), ClientID: "job"})
+		}
+		must(operator.Import(ctx, r))(t)
+	}
+	works := func(key string) bool { return must(operator.Introspect(ctx, key))(t).Active }
+
+	before := time.Now()
+	importKeys("first")
+	check(t, c.Nodes[0].Client().Revoke(ctx, revoked))
+
+	operator = db.restoreTo(c, before).Nodes[0].Operator()
+	importKeys("second")
+	if works(revoked) || !works(needed) {
+		t.Errorf("the revoked key works: %t, and the other one: %t", works(revoked), works(needed))
+	}
+
+	changes := must(operator.UndoneChanges(ctx, ""))(t).Changes
+	if len(changes) != 1 || !strings.HasPrefix(changes[0].Detail, "imported API key") {
+		t.Errorf("the list is %+v", changes)
+	}
+}
+
+func TestSuspendedKeysAreResumedInPages(t *testing.T) {
+	testcluster.InParallel(t)
+	c, db := start(t, 1)
+	c.CreateUser("ada")
+	for range 5 {
+		must(c.Nodes[0].Operator().CreateAPIKey(t.Context(), client.KeyOwner{User: "ada"}, api.APIKeyRequest{Name: "script"}))(t)
+	}
+
+	before := time.Now()
+	c.CreateUser("later")
+	operator := db.restoreTo(c, before).Nodes[0].Operator()
+	page := api.SuspendedAPIKeysRequest{All: true, Limit: 2}
+	for _, want := range []int{2, 2, 1, 0} {
+		resumed := must(operator.ResumeAPIKeys(t.Context(), page))(t).IDs
+		if len(resumed) != want {
+			t.Fatalf("a page has %d keys, want %d", len(resumed), want)
+		}
+		if want > 0 {
+			page.After = resumed[want-1]
+		}
+	}
+}

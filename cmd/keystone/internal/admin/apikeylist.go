@@ -86,6 +86,9 @@ func printAPIKeys(cmd *cobra.Command, all api.APIKeys, withOwners bool) error {
 		if k.Rotated {
 			k.Name += " (rotated)"
 		}
+		if k.PausedSince != nil {
+			k.Name += " (paused)"
+		}
 
 		rows[i] = table.Row{k.Name, k.LastFour, strings.Join(k.Scopes, " "), k.Application, moment(&k.ExpiresAt), moment(k.LastUsedAt), k.ID}
 		if k.Owner != nil {

@@ -199,7 +199,7 @@ func (d keyDecision) command(cmd *cobra.Command) *cobra.Command {
 		}
 
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
-			done, err := d.send(c, ctx, api.SuspendedAPIKeysRequest{IDs: ids, All: *all})
+			done, err := d.sendInPages(ctx, c, api.SuspendedAPIKeysRequest{IDs: ids, All: *all}, len(chosen))
 			if err != nil {
 				return err
 			}
@@ -210,6 +210,26 @@ func (d keyDecision) command(cmd *cobra.Command) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// keysAtOnce is few enough for one request on a busy machine.
+const keysAtOnce = 1000
+
+// sendInPages divides a request for all of many keys, so that a retry repeats only one page.
+func (d keyDecision) sendInPages(
+	ctx context.Context, c *client.Client, r api.SuspendedAPIKeysRequest, keys int,
+) (done api.APIKeysChanged, _ error) {
+	if !r.All || keys <= keysAtOnce {
+		return d.send(c, ctx, r)
+	}
+
+	for r.Limit = keysAtOnce; ; r.After = done.IDs[len(done.IDs)-1] {
+		page, err := d.send(c, ctx, r)
+		if err != nil || len(page.IDs) == 0 {
+			return done, err
+		}
+		done.IDs = append(done.IDs, page.IDs...)
+	}
 }
 
 // countedKeys puts a count before the result of kindsOfKeys, in the singular if the count is 1.

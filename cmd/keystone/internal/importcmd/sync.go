@@ -415,16 +415,16 @@ func syncSummary(s follow.Status) string {
 }
 
 func runningSyncLine(s follow.Status) string {
-	if s.ComparedSecondsAgo == 0 {
+	if s.PolledSecondsAgo == 0 {
 		return syncLine(s)
 	}
-	return fmt.Sprintf("%s; all rows compared %.0f s ago", syncLine(s), s.ComparedSecondsAgo)
+	return fmt.Sprintf("%s; last poll %.0f s ago", syncLine(s), s.PolledSecondsAgo)
 }
 
 func syncLine(s follow.Status) string {
-	lag := fmt.Sprintf("%.1f s", s.LagSeconds)
+	lag := fmt.Sprintf("up to %.1f s", s.LagSeconds)
 	if s.Method == follow.Logical {
-		lag = fmt.Sprintf("%d bytes, %s", s.LagBytes, lag)
+		lag = fmt.Sprintf("%d bytes, %.1f s", s.LagBytes, s.LagSeconds)
 	}
 
 	line := fmt.Sprintf("%s (%s), behind by %s; %d created, %d updated, %d unchanged, %d deleted, %d refused",
