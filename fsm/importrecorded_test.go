@@ -24,7 +24,9 @@ func TestRecordedImportsChangeNobodyAgain(t *testing.T) {
 
 	empty, compared := start(t), 0
 	for _, file := range files {
-		for _, log := range readRecording(t, file).Logs {
+		recorded := readRecording(t, file)
+		oldRules := iam.CommandVersion(max(versionOfOldMarks, recorded.Version)) // older rules can't read newer records
+		for _, log := range recorded.Logs {
 			batches := importBatchesOf(log)
 			if len(batches) == 0 {
 				continue
@@ -32,7 +34,7 @@ func TestRecordedImportsChangeNobodyAgain(t *testing.T) {
 
 			_, _ = replayLog(empty.fsm, log, func(tx *store.Tx) { // some old logs end in an entry that is damaged
 				for i, batch := range batches {
-					if changesOfRepeat(tx, batch, versionOfOldMarks) != "" {
+					if changesOfRepeat(tx, batch, oldRules) != "" {
 						continue
 					}
 
