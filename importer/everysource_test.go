@@ -87,6 +87,27 @@ func TestOneTableGivesTheSameAccountsFromEverySource(t *testing.T) {
 	}
 }
 
+func TestDryRunNamesAndCountsTheMissing(t *testing.T) {
+	t.Parallel()
+	a := &application{T: t, node: testnode.New(t)}
+	hash := ",$2a$04$" + strings.Repeat("a", 21) + "." + strings.Repeat("a", 30) + ".\n"
+	a.importText("username,password_hash\nann" + hash + "bob" + hash)
+
+	text := "username,password_hash\nann" + hash
+	file, err := importfile.Open(t.Context(), strings.NewReader(text), int64(len(text)), importfile.Options{FileName: "a.csv"})
+	a.check(err)
+	defer file.Close()
+
+	o := testimport.Options(t, a.node)
+	o.DryRun, o.FileIsComplete, o.FileOutcome = true, true, new(importer.Outcome)
+	report, err := importer.ImportFile(t.Context(), file, o, nil)
+	a.check(err)
+
+	if !slices.Equal(report.MissingPeople, []string{"bob"}) || o.FileOutcome.Changes[iam.ImportLosesSignIn] != 1 {
+		t.Errorf("the report is %+v, and the outcome %+v", report, o.FileOutcome)
+	}
+}
+
 func staffApplication(t *testing.T, source string) *application {
 	if source != "database" && source != "sync" {
 		return &application{T: t, node: testnode.New(t)}

@@ -205,3 +205,19 @@ func (m *listsModel) compare(night int, after string) {
 		}
 	}
 }
+
+func TestDryRunOfADatabaseNamesTheMissing(t *testing.T) {
+	t.Parallel()
+	a := newApplication(t, "")
+	a.importAll()
+	testimport.Execute(t, a.url, "DELETE FROM users WHERE username = 'bob'")
+
+	o := testimport.Options(t, a.node)
+	o.DryRun = true
+	report, err := a.open().Import(t.Context(), o)
+	a.check(err)
+
+	if !slices.Equal(report.MissingPeople, []string{"bob"}) {
+		t.Errorf("the report is %+v", report)
+	}
+}

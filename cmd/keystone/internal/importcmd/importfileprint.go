@@ -100,6 +100,11 @@ func printFileImport(out io.Writer, r api.ImportFileReport, o importer.Options, 
 		return
 	}
 
+	if r.SkippedRemovals > 0 && r.Finished && !r.DryRun && refused == 0 {
+		fmt.Fprintln(out, "The import has ended, but without the removals above.")
+		return
+	}
+
 	fmt.Fprintln(out, ending(r.DryRun, r.Finished, refused)+".")
 }
 
