@@ -46,7 +46,8 @@ func (b *importing) userOfSecondList(row ImportedUser) {
 	b.pending = nil
 	if outcome == iam.ImportUpdated {
 		b.out.Restricted++
-		b.losses = append(b.losses, ImportNote{Kind: iam.ImportUser, ID: id, Outcome: outcome, Reason: "the user is disabled"})
+		loss := ImportNote{Kind: iam.ImportUser, ID: id, Outcome: outcome, Reason: "the user is disabled"}
+		b.losses = append(b.losses, loss)
 	}
 }
 

@@ -31,12 +31,13 @@ func (i *Imported) SecondList(source string) SecondList {
 // SetSecondList stores what a list says now. Copies of the record stay as they are.
 func (i *Imported) SetSecondList(now SecondList) (isChanged bool) {
 	was := i.SecondList(now.Source)
-	isSame := slices.Equal(was.Groups, now.Groups) && was.Disables == now.Disables && was.DisabledUntil == now.DisabledUntil
-	if isSame && i.IsInSecondList(now.Source) {
+	hasSameState := was.Disables == now.Disables && was.DisabledUntil == now.DisabledUntil
+	if hasSameState && slices.Equal(was.Groups, now.Groups) && i.IsInSecondList(now.Source) {
 		return false
 	}
 
-	others := slices.DeleteFunc(slices.Clone(i.SecondLists), func(list SecondList) bool { return list.Source == now.Source })
+	isReplaced := func(list SecondList) bool { return list.Source == now.Source }
+	others := slices.DeleteFunc(slices.Clone(i.SecondLists), isReplaced)
 	i.SecondLists = append(others[max(0, len(others)+1-maxSecondLists):], now)
 	return true
 }

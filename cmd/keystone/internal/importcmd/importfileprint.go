@@ -114,13 +114,14 @@ func printMissingPeople(out io.Writer, r api.ImportFileReport, suspends bool) {
 		if suspends {
 			advice = ": " + someOf(r.MissingPeople, r.Missing) + "."
 		}
-		cli.PrintWrapped(out, "Missing: ", plural.Count(r.Missing, "person of this import has", "people of this import have")+
-			" no row in the file"+advice)
+		people := plural.Count(r.Missing, "person of this import has", "people of this import have")
+		cli.PrintWrapped(out, "Missing: ", people+" no row in the file"+advice)
 	}
 
 	if r.Uncovered > 0 && suspends {
-		cli.PrintWrapped(out, "Not covered: ", "--suspend-missing won't notice when these people leave the file, because "+
-			"they belong to another import: "+someOf(r.UncoveredPeople, r.Uncovered)+". To cover them, add --take-over.")
+		cli.PrintWrapped(out, "Not covered: ", "--suspend-missing won't notice when these people leave the file, "+
+			"because they belong to another import: "+someOf(r.UncoveredPeople, r.Uncovered)+
+			". To cover them, add --take-over.")
 	}
 }
 
