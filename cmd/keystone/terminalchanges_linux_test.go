@@ -120,6 +120,7 @@ var changesAtTerminal = []terminalChange{
 	{"client update billing --name Billing", `Changed the client billing:\n  name: "billing" → "Billing"`},
 	{"client rotate-secret billing", `Created a new secret for the client billing\.\n.*│ secret `},
 	{"api-key create Export --client billing", `Created the API key "Export" for billing\.\n.*key, shown only once.*│ id +│ (?P<ID>\S+)`},
+	{"api-key rotate $ID", `Rotated the API key "Export"\. The old key works for at most 24h\.\n.*key, shown only once`},
 	{"api-key revoke $ID --client billing", `Revoked the API key `},
 	{"api-key resume --all", `Resumed 0 suspended API keys\.`},
 	{"api-key discard --all", `Revoked 0 suspended API keys\.`},

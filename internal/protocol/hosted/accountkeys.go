@@ -167,8 +167,10 @@ func (s *Site) describeAPIKeys(ctx context.Context, b *iam.Browser, owner iam.ID
 		return err
 	}
 
+	var isFull bool
 	err = s.State.Read(func(r *store.Reader) error {
 		u, _ := r.User(owner)
+		isFull = len(access.UnpausedAPIKeysOf(s.moment(r), owner)) >= iam.MaxAPIKeys
 		for _, k := range all {
 			shown := s.describeAPIKey(r, u, k, choices.APIs)
 			shown.MayRotate = shown.MayRotate && !page.Closed
@@ -177,7 +179,7 @@ func (s *Site) describeAPIKeys(ctx context.Context, b *iam.Browser, owner iam.ID
 		return nil
 	})
 
-	page.Closed = page.Closed || len(all) >= iam.MaxAPIKeys
+	page.Closed = page.Closed || isFull
 	return err
 }
 
