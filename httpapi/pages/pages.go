@@ -110,10 +110,13 @@ func (a *API) Routes() []engine.Route {
 	costly(signin.PathSAMLSignOn, a.Site.SignOnSAML)
 	costly(signin.PathSAMLLogout, a.Site.LogOutSAML)
 	costly(signin.ProviderPath("{provider}")+"/logout", a.Site.LogOutSAML)
-	rows = slices.Concat(rows, []engine.Route{leave, start}, a.samlMetadataRoutes(), a.consoleRoutes())
-	return append(
-		rows,
-		engine.Route{
+	return slices.Concat(rows, []engine.Route{leave, start}, a.samlMetadataRoutes(), a.consoleRoutes(), a.statelessRoutes())
+}
+
+// statelessRoutes answer even while the node is not ready.
+func (a *API) statelessRoutes() []engine.Route {
+	return []engine.Route{
+		{
 			Method:      "GET",
 			Path:        "/",
 			Handle:      engine.Raw(a.home),
@@ -123,7 +126,7 @@ func (a *API) Routes() []engine.Route {
 			NoStore:     true,
 			Doc:         hidden,
 		},
-		engine.Route{
+		{
 			Method:      "GET",
 			Path:        "/ui/{file}",
 			Handle:      engine.Raw(a.pageFile),
@@ -133,7 +136,7 @@ func (a *API) Routes() []engine.Route {
 			Refuse:      a.refuse,
 			Doc:         hidden,
 		},
-		engine.Route{
+		{
 			Method:      "GET",
 			Path:        hosted.PathCachedCopy,
 			Handle:      a.page(a.Site.CachedCopy),
@@ -142,7 +145,7 @@ func (a *API) Routes() []engine.Route {
 			NoLease:     true,
 			Doc:         hidden,
 		},
-	)
+	}
 }
 
 func (a *API) samlMetadataRoutes() []engine.Route {
