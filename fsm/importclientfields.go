@@ -10,26 +10,33 @@ import (
 
 var (
 	importedClientFields = fieldsFromSources(iam.ClientFields,
-		"Organization", "SecretDigest", "CreatedAt", "UpdatedAt", "LastUsed", "TotalRequests")
+		goName.Organization, goName.SecretDigest, goName.CreatedAt, goName.UpdatedAt, goName.LastUsed,
+		goName.TotalRequests)
 
 	basicClientFields = []string{
-		"ClientID", "Type", "Name", "Description", "ContactEmail", "WebsiteURL", "WebhookURL", "Active", "Trusted",
-		"Scopes", "SecretHash", "AccessLifetime", "RefreshLifetime", "RatePerMinute", "RatePerHour",
+		goName.ClientID, goName.Type, goName.Name, goName.Description, goName.ContactEmail, goName.WebsiteURL,
+		goName.WebhookURL, goName.Active, goName.Trusted,
+		goName.Scopes, goName.SecretHash, goName.AccessLifetime, goName.RefreshLifetime, goName.RatePerMinute,
+		goName.RatePerHour,
 	}
-	previousSecretFields = []string{"PreviousDigest", "PreviousHash", "PreviousUntil", "OlderSecrets"}
+	previousSecretFields = []string{
+		goName.PreviousDigest, goName.PreviousHash, goName.PreviousUntil, goName.OlderSecrets,
+	}
 
 	// inseparableClientFields each store one setting. Two allow lists that are both empty would admit everybody.
 	inseparableClientFields = [][]string{
-		{"AllowedRoles", "AllowedGroups"},
-		{"AdmittedRoles", "AdmittedGroups"},
-		{"LimitRoles", "TokenRoles"},
-		{"Registrant", "ManageDigest"},
+		{goName.AllowedRoles, goName.AllowedGroups},
+		{goName.AdmittedRoles, goName.AdmittedGroups},
+		{goName.LimitRoles, goName.TokenRoles},
+		{goName.Registrant, goName.ManageDigest},
 		previousSecretFields,
 	}
 
 	// outsideClientRules are the fields that are neither sign-in settings nor access rules.
-	outsideClientRules = slices.Concat(basicClientFields, previousSecretFields,
-		[]string{"Hold", "Registrant", "ManageDigest", "AndroidApps", "AppleApps", "PasskeyOrigins"})
+	outsideClientRules = slices.Concat(basicClientFields, previousSecretFields, []string{
+		goName.Hold, goName.Registrant, goName.ManageDigest,
+		goName.AndroidApps, goName.AppleApps, goName.PasskeyOrigins,
+	})
 )
 
 // markClient is markFields for a client whose access rules still have stand-ins.
@@ -64,7 +71,7 @@ func (b *importing) mergedClient(row ImportedClient, old iam.Client, m *fieldMer
 	c := source
 	if !old.ID.IsZero() {
 		c = old
-		m.take(&c, &source, []string{"SecretHash", "Scopes"})
+		m.take(&c, &source, []string{goName.SecretHash, goName.Scopes})
 		if b.takesSecret(old, row, m.was) {
 			c.SecretDigest, c.SecretHash = source.SecretDigest, source.SecretHash
 			copyPreviousSecret(&c, &source)
@@ -77,9 +84,9 @@ func (b *importing) mergedClient(row ImportedClient, old iam.Client, m *fieldMer
 		}
 	}
 
-	c.Scopes = m.idsOfChangedNames("Scopes", old.Scopes, func() ([]iam.ID, bool) {
+	c.Scopes = m.idsOfChangedNames(goName.Scopes, old.Scopes, func() ([]iam.ID, bool) {
 		scopes, all := b.scopesNamed(row.Scopes)
-		if len(m.was.Given) > 0 || m.was.Mark("Scopes") == iam.NoValue { // see ownScopes
+		if len(m.was.Given) > 0 || m.was.Mark(goName.Scopes) == iam.NoValue { // see ownScopes
 			scopes = distinct(append(scopes, iam.Without(old.Scopes, m.was.Given)...))
 		}
 		return scopes, all

@@ -72,7 +72,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 		return waits, err
 	}
 
-	b.followRestore(old, &c, m.changed.has("Active") && (!b.takesRest || !row.Client.Active))
+	b.followRestore(old, &c, m.changed.has(goName.Active) && (!b.takesRest || !row.Client.Active))
 	b.followClientLockDown(old, &c)
 	if m.rec.AwaitsDeletion {
 		b.settleKeysOfReturnedClient(old, c)
@@ -155,7 +155,7 @@ func clientIDWith(name, end string) string { return name[:min(len(name), 255-1-l
 
 // takesSecret tells whether to import the source's secret. A secret that was created here stays, because programs already use it.
 func (b *importing) takesSecret(here iam.Client, row ImportedClient, rec iam.Imported) bool {
-	source, was := row.Client, clientMark(rec, "SecretHash")
+	source, was := row.Client, clientMark(rec, goName.SecretHash)
 	changed := was != iam.MarkOfText(string(row.Hash))
 	replaced := row.tellsSecret() && !b.m.Version.Predates(iam.ReplacedHashesEnd)
 	switch {

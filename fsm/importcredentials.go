@@ -34,14 +34,14 @@ func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 	was, _ := b.known(iam.ImportUser, old.ID)
 	mark := iam.MarkOfText(string(row.Hash))
 	if b.dropOutdatedPassword(&row, was) {
-		mark = userMark(was, "PasswordHash")
+		mark = userMark(was, goName.PasswordHash)
 	}
 
 	b.alignPasswordDate(&old, row, &was)
 	u, rec := old, was
 	if row.User.LockedUntil > rec.LockedUntil {
 		followLock(&u, old, row.User.LockedUntil, true, &rec)
-		setUserMark(&rec, "LockedUntil", iam.Mark{}) // so that the next valid row can lift the lock
+		setUserMark(&rec, goName.LockedUntil, iam.Mark{}) // so that the next valid row can lift the lock
 	}
 
 	if row.User.MustChangePassword && markDemandForPassword(&rec, &row.User) {
@@ -70,7 +70,7 @@ func (b *importing) takeCredentialsOfUser(row ImportedUser) {
 // takeChangedPassword ends a password that the source has replaced or removed. The new password works only if the batch
 // has TrustPasswords, and the username or email address shows that the row is about the same person.
 func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, mark iam.Mark, rec *iam.Imported) {
-	isChanged := mark != userMark(*rec, "PasswordHash") && !bytes.Equal(row.Hash, untoldDigest[:])
+	isChanged := mark != userMark(*rec, goName.PasswordHash) && !bytes.Equal(row.Hash, untoldDigest[:])
 	if !isChanged || iam.Unusable(u.PasswordHash) {
 		return
 	}
@@ -91,7 +91,7 @@ func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, mark iam.
 	}
 
 	if u.PasswordHash != old.PasswordHash {
-		setUserMark(rec, "PasswordHash", mark)
+		setUserMark(rec, goName.PasswordHash, mark)
 		setUserMark(rec, timesField, iam.Mark{}) // so that the next valid row can correct the date
 	}
 }
@@ -100,7 +100,7 @@ func (b *importing) takeChangedPassword(u *iam.User, row ImportedUser, mark iam.
 func (b *importing) endReplacedSecret(row ImportedClient) {
 	old, exists := b.tx.Client(row.Client.ID)
 	rec, _ := b.known(iam.ImportClient, row.Client.ID)
-	isChanged := clientMark(rec, "SecretHash") != iam.MarkOfText(string(row.Hash)) && row.tellsSecret()
+	isChanged := clientMark(rec, goName.SecretHash) != iam.MarkOfText(string(row.Hash)) && row.tellsSecret()
 	if !exists || old.Fed || !isChanged || !b.takesSecret(old, row, rec) {
 		return
 	}
@@ -244,7 +244,7 @@ func (b *importing) recordPasswordDate(u iam.User, row ImportedUser, was iam.Imp
 	wasWithheld := b.lostDateEarlier(row, *rec) && was.Source != "" && u.PasswordHash != row.User.PasswordHash && !iam.Unusable(u.PasswordHash)
 	if (hasLostDate || wasWithheld) && u.PasswordChangedAt != rec.PasswordSet && (row.hasNoPassword() || !iam.Unusable(row.User.PasswordHash)) {
 		rec.NoPassword = rec.NoPassword && (was.NoPassword || iam.Unusable(u.PasswordHash))
-		setUserMark(rec, "PasswordHash", userMark(was, "PasswordHash"))
+		setUserMark(rec, goName.PasswordHash, userMark(was, goName.PasswordHash))
 	}
 }
 

@@ -39,7 +39,7 @@ func (b *importing) takeExported(key ImportedKey) {
 
 	if key.Kind == iam.ImportClient { // without this mark, the client would count as disabled by the import
 		c, _ := b.tx.Client(key.ID)
-		rec.SetMark("Active", markOfFlag(c.Active))
+		rec.SetMark(goName.Active, markOfFlag(c.Active))
 	}
 
 	b.remember(rec)

@@ -23,13 +23,13 @@ type membershipKind struct {
 
 var (
 	ofRoles = membershipKind{
-		kind: iam.ImportRole, field: "Roles", name: "roles",
+		kind: iam.ImportRole, field: goName.Roles, name: "roles",
 		names:  func(row *ImportedUser) []string { return row.Roles },
 		held:   func(u *iam.User) *[]iam.ID { return &u.Roles },
 		listed: func(rec *iam.Imported) *[]iam.ID { return &rec.ListedRoles },
 	}
 	ofGroups = membershipKind{
-		kind: iam.ImportGroup, field: "Groups", name: "groups",
+		kind: iam.ImportGroup, field: goName.Groups, name: "groups",
 		names:  func(row *ImportedUser) []string { return row.Groups },
 		held:   func(u *iam.User) *[]iam.ID { return &u.Groups },
 		listed: func(rec *iam.Imported) *[]iam.ID { return &rec.ListedGroups },

@@ -11,6 +11,8 @@ import (
 // A field follows its source when the source changes it. So the record of a row has a mark of each field's last value.
 // The marks depend on the field's Go name and encoding, so a change of either needs a command version.
 
+var goName = iam.GoName
+
 // timesField names the one mark of a row's times and counters. They only move forward, and need no marks of their own.
 const timesField = "Times"
 

@@ -36,7 +36,7 @@ func (b *importing) settleKeysOfReturnedClient(old, c iam.Client) {
 // keepMissingClientDisabled is for a client that an administrator saves as disabled. The return of its row then does not enable it.
 func keepMissingClientDisabled(tx *store.Tx, id iam.ID) {
 	if rec, _ := tx.Imported(iam.ImportClient, id); rec.AwaitsDeletion {
-		setClientMark(&rec, "Active", markOfFlag(true))
+		setClientMark(&rec, goName.Active, markOfFlag(true))
 		rec.AwaitsDeletion = false
 		tx.PutImported(rec)
 	}
@@ -82,7 +82,7 @@ func (c *ImportBatch) deleteReplacedClients(r *store.Reader) {
 // resetScopesOfMissingClient is resetRolesOfMissingUser for a client.
 func (b *importing) resetScopesOfMissingClient(id iam.ID) {
 	if rec, known := b.known(iam.ImportClient, id); known && rec.AwaitsSince != 0 {
-		setClientMark(&rec, "Scopes", iam.Mark{})
+		setClientMark(&rec, goName.Scopes, iam.Mark{})
 		b.remember(rec)
 	}
 }

@@ -91,8 +91,8 @@ func (b *importing) freeAddress(address string) (isFree bool) {
 	b.takeAddress(&u, iam.User{}, true, true)
 	b.putUser(old, u)
 
-	setUserMark(&rec, "Email", iam.Mark{}) // so that the row brings the address back
-	setUserMark(&rec, "Verified", iam.Mark{})
+	setUserMark(&rec, goName.Email, iam.Mark{}) // so that the row brings the address back
+	setUserMark(&rec, goName.Verified, iam.Mark{})
 	b.remember(rec)
 	return true
 }

@@ -25,16 +25,16 @@ func (b *importing) narrowUser(u *iam.User, old iam.User, row ImportedUser, m *u
 	m.withholdMarks(&old, &wanted, u)
 
 	if iam.Unusable(old.PasswordHash) { // withoutNewCredentials has taken the password out of the row
-		m.rec.SetMark("PasswordHash", m.was.Mark("PasswordHash"))
+		m.rec.SetMark(goName.PasswordHash, m.was.Mark(goName.PasswordHash))
 	}
 
 	// A removed verified address leaves its digest in the flag's mark, until a row is valid or brings an address.
 	switch {
 	case u.Email != "":
 	case old.Email == "":
-		m.rec.SetMark("Verified", m.was.Mark("Verified"))
+		m.rec.SetMark(goName.Verified, m.was.Mark(goName.Verified))
 	case old.Verified:
-		m.rec.SetMark("Verified", verifiedAddressMark(old.Email))
+		m.rec.SetMark(goName.Verified, verifiedAddressMark(old.Email))
 	}
 }
 

@@ -108,9 +108,9 @@ func (b *importing) keepOwnMemberships(u *iam.User, old iam.User, m *userMerge) 
 // may be taking away one that was first given in Keystone.
 func (b *importing) listedBefore(m *userMerge, kind iam.ImportKind, ids []iam.ID) bool {
 	var row ImportedUser
-	field, names, nameOf := "Roles", &row.Roles, roleName(b.tx)
+	field, names, nameOf := goName.Roles, &row.Roles, roleName(b.tx)
 	if kind == iam.ImportGroup {
-		field, names, nameOf = "Groups", &row.Groups, groupName(b.tx)
+		field, names, nameOf = goName.Groups, &row.Groups, groupName(b.tx)
 	}
 
 	for _, id := range ids {

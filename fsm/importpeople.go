@@ -20,10 +20,10 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	rec := &m.rec
 	b.learnLists(&row, m)
 
-	hasOutdatedPassword := b.dropOutdatedPassword(&row, m.was) && m.changed.has("PasswordHash")
+	hasOutdatedPassword := b.dropOutdatedPassword(&row, m.was) && m.changed.has(goName.PasswordHash)
 	if hasOutdatedPassword {
-		rec.SetMark("PasswordHash", m.was.Mark("PasswordHash"))
-		m.changed = iam.Without(m.changed, []string{"PasswordHash"})
+		rec.SetMark(goName.PasswordHash, m.was.Mark(goName.PasswordHash))
+		m.changed = iam.Without(m.changed, []string{goName.PasswordHash})
 		b.note("password_hash", passwordMayBeOld)
 	}
 
@@ -44,7 +44,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	u.Hold, u.Active = b.followHold(old.Hold, holdAfterImport(old.Hold, row.User, u.Hold), u.Active, rec)
 	newOrganization := b.chooseOrganization(&u, old, row, rec)
 	settleUser(b.tx, b.m, old, &u)
-	b.followAccess(&u, old, row, m.changed.has("LockedUntil"), b.reviewsDefaultRole(old, m), rec)
+	b.followAccess(&u, old, row, m.changed.has(goName.LockedUntil), b.reviewsDefaultRole(old, m), rec)
 
 	if b.takesRest {
 		b.narrowUser(&u, old, row, m)

@@ -29,7 +29,7 @@ func (b *importing) takeAddress(u *iam.User, source iam.User, addressChanged, ve
 
 // RemovedVerifiedAddress tells whether a refused row has removed this address from an imported user while it was verified.
 func RemovedVerifiedAddress(rec iam.Imported, address string) bool {
-	return userMark(rec, "Verified") == verifiedAddressMark(address)
+	return userMark(rec, goName.Verified) == verifiedAddressMark(address)
 }
 
 func verifiedAddressMark(address string) [markBytes]byte {

@@ -150,7 +150,7 @@ func (b *importing) disableBlockedUser(account BlockedAccount) {
 		b.remember(rec)
 	case !account.Disabled && old.Active && !u.Active:
 		rec.Unreadable = true
-		setUserMark(&rec, "Active", iam.Mark{})
+		setUserMark(&rec, goName.Active, iam.Mark{})
 		b.remember(rec)
 		b.noteBlocked(account.ImportedKey)
 	}
@@ -169,7 +169,7 @@ func (b *importing) disableBlockedClient(account BlockedAccount) {
 	if account.Disabled {
 		status = markOfFlag(false)
 	}
-	if !known || !old.Active || old.Fed || status == clientMark(rec, "Active") {
+	if !known || !old.Active || old.Fed || status == clientMark(rec, goName.Active) {
 		return
 	}
 
@@ -182,7 +182,7 @@ func (b *importing) disableBlockedClient(account BlockedAccount) {
 		b.putClient(old, c, true)
 	}
 
-	setClientMark(&rec, "Active", status)
+	setClientMark(&rec, goName.Active, status)
 	b.remember(rec)
 	b.noteBlocked(account.ImportedKey)
 }

@@ -61,10 +61,10 @@ func (b *importing) scope(s iam.Scope) {
 	if exists {
 		n = here
 		scopeDetails.merge(&n, &s, rec.Details, marks)
-		if p.changed(rec.Marks, partText) && texts.has("Description") {
+		if p.changed(rec.Marks, partText) && texts.has(goName.Description) {
 			n.Description = mergedText(s.Description, here.Description, known)
 		}
-		if p.changed(rec.Marks, partText) && texts.has("Resource") {
+		if p.changed(rec.Marks, partText) && texts.has(goName.Resource) {
 			n.Resource = mergedText(s.Resource, here.Resource, known)
 		}
 	}
@@ -86,14 +86,14 @@ func (b *importing) scope(s iam.Scope) {
 
 // markTextsOfScope tells which of the two texts the source may have changed. They also share the mark partText.
 func (b *importing) markTextsOfScope(rec *iam.Imported, s iam.Scope) changedFields {
-	both := changedFields{"Description", "Resource"}
+	both := changedFields{goName.Description, goName.Resource}
 	if b.m.Version.Predates(iam.SixImportRules) {
 		return both
 	}
 
 	isUnmarked := hasOldMarks(*rec)
-	rec.SetMark("Name", iam.MarkOfText(s.Name)) // a record without any mark would count as old
-	texts := map[string]string{"Description": s.Description, "Resource": s.Resource}
+	rec.SetMark(goName.Name, iam.MarkOfText(s.Name)) // a record without any mark would count as old
+	texts := map[string]string{goName.Description: s.Description, goName.Resource: s.Resource}
 	return slices.DeleteFunc(both, func(field string) bool {
 		return !updateMark(rec, field, iam.MarkOfText(texts[field])) && !isUnmarked
 	})

@@ -150,7 +150,7 @@ func (b *importing) noteSkippedFields(u iam.User, row ImportedUser, rec iam.Impo
 	}
 
 	hash := row.User.PasswordHash
-	if !iam.Unusable(hash) && hash != u.PasswordHash && m.changed.has("PasswordHash") {
+	if !iam.Unusable(hash) && hash != u.PasswordHash && m.changed.has(goName.PasswordHash) {
 		fields = append(fields, "password_hash")
 	}
 	if row.User.LockedUntil > u.LockedUntil {

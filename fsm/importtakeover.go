@@ -31,7 +31,7 @@ func (b *importing) hasSuccessor(rec iam.Imported) bool {
 // deleted meanwhile.
 func (b *importing) resetRolesOfMissingUser(user iam.ID) {
 	if rec, known := b.known(iam.ImportUser, user); known && rec.AwaitsDeletion {
-		setUserMark(&rec, "Roles", iam.Mark{})
+		setUserMark(&rec, goName.Roles, iam.Mark{})
 		b.remember(rec)
 	}
 }

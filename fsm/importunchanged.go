@@ -37,16 +37,16 @@ func (f fieldsOfParts) unchanged(now, was []byte) (fields []string) {
 // namesInExports are the names of the fields that the API lacks, or calls otherwise. A password has none,
 // because its dates say which side has changed it.
 var namesInExports = map[string]string{
-	"DirectoryName":   "directory_name",
-	"OwningDirectory": "owning_directory",
-	"Hold":            "hold",
-	"MustConfirm":     "must_confirm",
-	"ConfirmedApart":  "confirmed_apart",
-	"LockedUntil":     "locked_until",
-	"SecretHash":      "client_secret_hash",
-	"Registrant":      "registrant",
-	"ManageDigest":    "registration_token_digest",
-	"ClientID":        "", // it may have been chosen in a conflict
+	goName.DirectoryName:   "directory_name",
+	goName.OwningDirectory: "owning_directory",
+	goName.Hold:            "hold",
+	goName.MustConfirm:     "must_confirm",
+	goName.ConfirmedApart:  "confirmed_apart",
+	goName.LockedUntil:     "locked_until",
+	goName.SecretHash:      "client_secret_hash",
+	goName.Registrant:      "registrant",
+	goName.ManageDigest:    "registration_token_digest",
+	goName.ClientID:        "", // it may have been chosen in a conflict
 }
 
 // namesOfUnchanged returns the names in which no field has changed. Several fields can share a name.
@@ -93,17 +93,17 @@ func (row ImportedUser) UnchangedFields(rec iam.Imported, named []string) (uncha
 var sourceWithEverything = new(ImportBatch).sourceOfUsers()
 
 // WasDisabledAtSource tells whether a user's row was disabled at its last import.
-func WasDisabledAtSource(rec iam.Imported) bool { return userMark(rec, "Active") == iam.NoValue }
+func WasDisabledAtSource(rec iam.Imported) bool { return userMark(rec, goName.Active) == iam.NoValue }
 
 // HadHash tells whether the source had this password hash at the user's last import.
 func HadHash(rec iam.Imported, hash string) bool {
-	return userMark(rec, "PasswordHash") == markOfHash(hash)
+	return userMark(rec, goName.PasswordHash) == markOfHash(hash)
 }
 
 // HadRestrictions tells whether the source had an expiry date, and demanded a new password, at the user's last import.
 func HadRestrictions(rec iam.Imported) (expiry, mustChange bool) {
 	rec = convertedUserRecord(rec, sourceWithEverything, ImportedUser{}, iam.Profile{})
-	return rec.Mark("ExpiresAt") != iam.NoValue, rec.Mark("MustChangePassword") != iam.NoValue
+	return rec.Mark(goName.ExpiresAt) != iam.NoValue, rec.Mark(goName.MustChangePassword) != iam.NoValue
 }
 
 // HadRoles tells whether the source had these roles at the user's last import.
@@ -140,10 +140,10 @@ func (row ImportedGroup) UnchangedFields(rec iam.Imported) []string {
 func UnchangedScopeFields(s iam.Scope, rec iam.Imported) []string {
 	fields := fieldsOfScopeParts.unchanged(partsOfScope(s).marks, rec.Marks)
 	isUnchanged := func(field, value string) bool { return !hasOldMarks(rec) && rec.Mark(field) == iam.MarkOfText(value) }
-	if isUnchanged("Description", s.Description) {
+	if isUnchanged(goName.Description, s.Description) {
 		fields = append(fields, "description")
 	}
-	if isUnchanged("Resource", s.Resource) {
+	if isUnchanged(goName.Resource, s.Resource) {
 		fields = append(fields, "resource")
 	}
 	return fields

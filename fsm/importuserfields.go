@@ -12,15 +12,18 @@ import (
 
 var (
 	importedUserFields = fieldsFromSources(iam.UserFields,
-		"Organization", "Memberships", "PasswordChangedAt", "CreatedAt", "UpdatedAt", "LastLogin")
+		goName.Organization, goName.Memberships, goName.PasswordChangedAt, goName.CreatedAt, goName.UpdatedAt,
+		goName.LastLogin)
 
 	// hasOwnRule are the fields that are more than copied when the source changes them.
 	hasOwnRule = []string{
-		"Email", "Verified", "Phone", "PhoneVerified", "Attributes", "Roles", "Groups", "PasswordHash", "LockedUntil",
+		goName.Email, goName.Verified, goName.Phone, goName.PhoneVerified, goName.Attributes, goName.Roles,
+		goName.Groups, goName.PasswordHash, goName.LockedUntil,
 	}
 
 	basicUserFields = []string{
-		"Email", "FirstName", "LastName", "DisplayName", "Bio", "Active", "Verified", "Superuser", "Roles",
+		goName.Email, goName.FirstName, goName.LastName, goName.DisplayName, goName.Bio, goName.Active,
+		goName.Verified, goName.Superuser, goName.Roles,
 	}
 )
 
@@ -42,7 +45,7 @@ func (c *ImportBatch) sourceOfUsers() userSource {
 
 	s.named = slices.DeleteFunc(slices.Clone(importedUserFields), func(f *iam.Field[iam.User]) bool {
 		needsNaming := (s.isPartial && iam.IsProfileText(f.Name)) ||
-			(!s.hasAllAttributes() && (iam.IsProfileField(f.Name) || f.Go == "Attributes"))
+			(!s.hasAllAttributes() && (iam.IsProfileField(f.Name) || f.Go == goName.Attributes))
 		return needsNaming && !slices.Contains(s.profileFields, f.Name)
 	})
 
@@ -82,7 +85,8 @@ func markUser(rec *iam.Imported, fields []*iam.Field[iam.User], row ImportedUser
 	u := row.User
 	u.PasswordHash, u.Roles, u.Groups = string(row.Hash), standIns(iam.ImportRole, row.Roles), standIns(iam.ImportGroup, row.Groups)
 	if u.ExternalID == "" {
-		fields = slices.DeleteFunc(slices.Clone(fields), func(f *iam.Field[iam.User]) bool { return f.Go == "ExternalID" })
+		isExternalID := func(f *iam.Field[iam.User]) bool { return f.Go == goName.ExternalID }
+		fields = slices.DeleteFunc(slices.Clone(fields), isExternalID)
 	}
 
 	return markFields(rec, fields, &u, u.LastLogin, u.PasswordChangedAt, u.CreatedAt, u.UpdatedAt)
@@ -119,22 +123,22 @@ func (b *importing) mergedUser(row ImportedUser, old iam.User, m *userMerge) iam
 		b.alignPasswordDate(&old, row, &m.rec)
 		u = old
 		m.take(&u, &source, hasOwnRule)
-		b.takeAddress(&u, source, m.changed.has("Email"), m.changed.has("Verified"))
+		b.takeAddress(&u, source, m.changed.has(goName.Email), m.changed.has(goName.Verified))
 		takePhone(&u, source, m.changed)
 		b.takeAttributes(&u, source, m)
 
 		if b.outlivesSource(old, row, m.rec) {
 			takeUnsupportedHash(&u, source)
 		} else if !row.hasNoPassword() { // otherwise see removePassword
-			b.password(&u, source, old, m.changed.has("PasswordHash"), &m.rec)
+			b.password(&u, source, old, m.changed.has(goName.PasswordHash), &m.rec)
 		}
 
 		m.followBan(&u, old, source)
 		m.followPasswordExpiry(&u, old, source)
 	}
 
-	u.Roles = m.idsOfChangedNames("Roles", old.Roles, func() ([]iam.ID, bool) { return b.rolesNamed(row.Roles) })
-	u.Groups = m.idsOfChangedNames("Groups", old.Groups, func() ([]iam.ID, bool) {
+	u.Roles = m.idsOfChangedNames(goName.Roles, old.Roles, func() ([]iam.ID, bool) { return b.rolesNamed(row.Roles) })
+	u.Groups = m.idsOfChangedNames(goName.Groups, old.Groups, func() ([]iam.ID, bool) {
 		return b.groupsNamed("groups", row.Groups)
 	})
 
@@ -148,9 +152,9 @@ func (b *importing) mergedUser(row ImportedUser, old iam.User, m *userMerge) iam
 // takePhone is takeAddress for the phone number.
 func takePhone(u *iam.User, source iam.User, changed changedFields) {
 	switch {
-	case u.Phone != source.Phone && changed.has("Phone"):
+	case u.Phone != source.Phone && changed.has(goName.Phone):
 		u.Phone, u.PhoneVerified = source.Phone, source.PhoneVerified
-	case u.Phone == source.Phone && changed.has("PhoneVerified"):
+	case u.Phone == source.Phone && changed.has(goName.PhoneVerified):
 		u.PhoneVerified = source.PhoneVerified
 	}
 }
@@ -167,7 +171,7 @@ func (b *importing) takeAttributes(u *iam.User, source iam.User, m *userMerge) {
 			"To remove it, set an empty value for the user's attribute "+iam.ShellAttribute)
 	}
 
-	if m.changed.has("Attributes") && !b.takesRest { // forget those that neither side has any more
+	if m.changed.has(goName.Attributes) && !b.takesRest { // forget those that neither side has any more
 		m.rec.FieldMarks = nil
 		for _, name := range source.AttributeNames() {
 			m.rec.SetMark(iam.AttributePrefix+name, iam.MarkOfText(source.Attributes[name]))

@@ -202,7 +202,7 @@ func (b *importing) disableRefusedUser(row ImportedUser) {
 
 	rec, known := b.known(iam.ImportUser, row.User.ID)
 	old, _ := b.tx.User(row.User.ID)
-	outlastsBan := row.User.DisabledUntil == 0 && rec.Mark("DisabledUntil") != iam.NoValue
+	outlastsBan := row.User.DisabledUntil == 0 && rec.Mark(goName.DisabledUntil) != iam.NoValue
 	isNews := outlastsBan || (old.Active && !WasDisabledAtSource(rec))
 	if !known || !isNews {
 		return
@@ -215,9 +215,9 @@ func (b *importing) disableRefusedUser(row ImportedUser) {
 	}
 
 	b.putUser(old, u)
-	setUserMark(&rec, "Active", iam.NoValue) // so that the source can enable the user again
+	setUserMark(&rec, goName.Active, iam.NoValue) // so that the source can enable the user again
 	if outlastsBan {
-		rec.SetMark("DisabledUntil", iam.NoValue)
+		rec.SetMark(goName.DisabledUntil, iam.NoValue)
 	}
 	b.remember(rec)
 }

@@ -39,11 +39,11 @@ func settleDisabledUntil(u *iam.User) {
 // followBan corrects a merged user whose ban has another end at the source. The source calls a user disabled both in
 // a ban and for good, so the mark of Active does not show such a change.
 func (m *userMerge) followBan(u *iam.User, old, source iam.User) {
-	if !m.changed.has("DisabledUntil") {
+	if !m.changed.has(goName.DisabledUntil) {
 		return
 	}
 
-	hadEnd := m.was.Mark("DisabledUntil") != iam.NoValue
+	hadEnd := m.was.Mark(goName.DisabledUntil) != iam.NoValue
 	if hadEnd && !source.Active { // the earlier ban may have ended here
 		u.Active = false
 	}
@@ -58,8 +58,8 @@ func (m *userMerge) followBan(u *iam.User, old, source iam.User) {
 // password. A source that only now demands a new password must not demand a second one, and a source that has moved the
 // time withdraws the demand.
 func (m *userMerge) followPasswordExpiry(u *iam.User, old, source iam.User) {
-	isSpent := m.was.Mark("PasswordExpiresAt") != iam.NoValue && old.PasswordExpiresAt == 0
-	if !isSpent || !m.changed.has("PasswordExpiresAt") {
+	isSpent := m.was.Mark(goName.PasswordExpiresAt) != iam.NoValue && old.PasswordExpiresAt == 0
+	if !isSpent || !m.changed.has(goName.PasswordExpiresAt) {
 		return
 	}
 

@@ -147,7 +147,7 @@ var userEffects = []struct {
 
 func extendsAccountOrMembership(old, next *iam.User) bool {
 	c := iam.UserFields.Compare(old, next)
-	return c.Of("ExpiresAt").Gained || c.Of("Memberships").Gained
+	return c.Of(iam.GoName.ExpiresAt).Gained || c.Of(iam.GoName.Memberships).Gained
 }
 
 // changesMoreThanTexts compares the whole row, so a new field needs admin:users unless it is named here.

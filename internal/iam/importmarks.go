@@ -75,7 +75,7 @@ func (i *Imported) SetMark(field string, mark Mark) {
 // does not count: it also has those that an administrator has given.
 func (i *Imported) Brought(attribute, value string) bool {
 	_, _, _, at := i.placeOfMark(attribute)
-	return at >= 0 && i.Mark(attribute) == MarkOfText(value) && i.Mark("Attributes") == NoValue
+	return at >= 0 && i.Mark(attribute) == MarkOfText(value) && i.Mark(GoName.Attributes) == NoValue
 }
 
 // AttributeField is one attribute as a field of its own, which can be read and compared. name has the AttributePrefix.

@@ -9,6 +9,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
+var goName = iam.GoName
+
 // countClients adds what programs lose: as the holders of tokens, as the callers of others, and when they check tokens.
 func (c *Comparison) countClients(total *api.AccessLoss) {
 	isChanged := map[iam.ID]bool{}
@@ -87,10 +89,10 @@ func (c *Comparison) limitsOfClient(was, is *iam.Client, before, after traffic) 
 	addEach("the claim", iam.Without(claimNames(was), claimNames(is)))
 	addEach("the open path", iam.Without(was.OpenPaths, is.OpenPaths))
 	addEach("the web origin", iam.Without(was.WebOrigins, is.WebOrigins))
-	addIf(loses("AllowedIPs"), "access from some IP addresses")
-	addIf(loses("BoundTokens", "CertBound"), "tokens that are not bound to a key")
-	addIf(loses("ServiceRoles"), "a role in its own tokens")
-	addIf(loses("Keys", "KeysURI", "CertThumbprints", "CertName", "Workload"),
+	addIf(loses(goName.AllowedIPs), "access from some IP addresses")
+	addIf(loses(goName.BoundTokens, goName.CertBound), "tokens that are not bound to a key")
+	addIf(loses(goName.ServiceRoles), "a role in its own tokens")
+	addIf(loses(goName.Keys, goName.KeysURI, goName.CertThumbprints, goName.CertName, goName.Workload),
 		"each key, certificate or workload that the change replaces")
 	addIf(was.Trusted && !is.Trusted, "the right to check all tokens")
 
@@ -104,8 +106,8 @@ func (c *Comparison) limitsOfClient(was, is *iam.Client, before, after traffic) 
 	addEach("the right to ask for the scope", iam.Without(was.Asks, is.Asks))
 	addIf(before.checksCommonTokens(was) && !after.checksCommonTokens(is),
 		"the right to check tokens that have Keystone's own audience")
-	addIf(hasRoles && (loses("LimitRoles", "TokenRoles") || renamesRoles), "some role names in its tokens")
-	addIf(loses("Routes"), "the requests that its new routes refuse")
+	addIf(hasRoles && (loses(goName.LimitRoles, goName.TokenRoles) || renamesRoles), "some role names in its tokens")
+	addIf(loses(goName.Routes), "the requests that its new routes refuse")
 	addIf(is.Generation != was.Generation && !was.IsAPI(), "the access tokens that it has now")
 	return lost
 }

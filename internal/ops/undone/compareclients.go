@@ -9,6 +9,8 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
+var goName = iam.GoName
+
 func subjectOfClient(c iam.Client) subject { return subject{iam.SubjectClient, c.ID, c.ClientID} }
 
 func (s *step) compareClient(row store.RowChange) {
@@ -47,7 +49,7 @@ func (s *step) compareClient(row store.RowChange) {
 	}{
 		{hasSecret(was) && (lockedDown || s.losesSecret(was, now)), iam.SlotClientSecret, "client secret"},
 		{losesKeys(was, now, changed), iam.SlotClientKeys, "keys, certificates or workload identity"},
-		{changed.Of("ManageDigest").Lost, iam.SlotRegistrationToken, "registration token"},
+		{changed.Of(goName.ManageDigest).Lost, iam.SlotRegistrationToken, "registration token"},
 	} {
 		if credential.hasEnded {
 			s.endCredential(about, iam.UndoneChange{Kind: iam.UndoneSecret, Slot: credential.slot, Detail: credential.detail})
@@ -73,7 +75,8 @@ func (s *step) scopeChanges(was, now iam.Client) (changes []iam.UndoneChange) {
 // narrowedRules names the fields that let a client or its users do less, unless they have changes of their own.
 func narrowedRules(changed iam.Comparison[iam.Client]) []string {
 	return slices.DeleteFunc(slices.Clone(changed), func(d iam.Difference[iam.Client]) bool {
-		hasOwnChange := d.Go == "Active" || d.Go == "Scopes" || d.Go == "Trusted" || d.Is.Direction == iam.IsCredential
+		hasOwnChange := d.Go == goName.Active || d.Go == goName.Scopes || d.Go == goName.Trusted ||
+			d.Is.Direction == iam.IsCredential
 		return !d.Lost || hasOwnChange
 	}).Names()
 }
@@ -101,7 +104,8 @@ func (s *step) losesSecret(was, now iam.Client) bool {
 
 func losesKeys(was, now iam.Client, changed iam.Comparison[iam.Client]) bool {
 	isLost := func(field string) bool { return changed.Of(field).Lost }
-	return slices.ContainsFunc([]string{"Workload", "CertThumbprints", "KeysURI", "CertName"}, isLost) ||
-		(isLost("Keys") && loses(was.PublicKeys(), now.PublicKeys())) ||
+	proofs := []string{goName.Workload, goName.CertThumbprints, goName.KeysURI, goName.CertName}
+	return slices.ContainsFunc(proofs, isLost) ||
+		(isLost(goName.Keys) && loses(was.PublicKeys(), now.PublicKeys())) ||
 		loses(was.RADIUSSettings().Certificates, now.RADIUSSettings().Certificates)
 }

@@ -98,7 +98,8 @@ func (s *step) statusChanges(was, now iam.User) []iam.UndoneChange {
 	isDisabling := func(f finding) bool { return f.Kind == iam.UndoneDisabling }
 	wasDisabledFirst := slices.ContainsFunc(s.standing[was.ID], isDisabling)
 	differences := iam.UserFields.Compare(&was, &now)
-	disabled := (isDisabledBy(differences) || differences.Of("DisabledUntil").Lost) && (!lockedDown || wasDisabledFirst)
+	disabled := (isDisabledBy(differences) || differences.Of(goName.DisabledUntil).Lost) &&
+		(!lockedDown || wasDisabledFirst)
 
 	locked := now.LockedUntil == iam.LockedByAdministrator && was.LockedUntil != iam.LockedByAdministrator
 	doubts := now.Suspension.By &^ was.Suspension.By &^ iam.DoubtOfRestore
@@ -126,7 +127,7 @@ func (s *step) statusChanges(was, now iam.User) []iam.UndoneChange {
 
 // isDisabledBy also counts a new hold on a user or client that was disabled already, or a source could enable it.
 func isDisabledBy[R any](differences iam.Comparison[R]) bool {
-	return differences.Of("Active").Lost || differences.Of("Hold").Lost
+	return differences.Of(goName.Active).Lost || differences.Of(goName.Hold).Lost
 }
 
 // membershipChanges leaves out the memberships that have reached the end that the chosen state knows, and those that
