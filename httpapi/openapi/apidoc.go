@@ -316,7 +316,7 @@ var apiDoc = map[string]string{
 	"Client.ended":                                       "Only in the response to a change: one sentence for each secret or kind of credential that the change has ended.",
 	"Client.environment":                                 "The application's OpenID Connect settings, as lines for an environment file. The lines include the client secret only if this response shows the secret. Absent in lists, and for clients that don't use OpenID Connect.",
 	"Client.fed":                                         "Only at a site: whether the client was copied from the center (your main cluster). You can change such a client only at the center.",
-	"Client.previous_secret_until":                       "Only in the response to a new secret: when the replaced secret expires. Absent if no old secret works any more.",
+	"Client.previous_secret_until":                       "When the replaced secret expires. Absent if no old secret works any more, in lists, and after other changes.",
 	"Client.rate_limit_per_minute":                       "The maximum number of API calls and introspections per minute, not counting requests for tokens. 0 means no separate limit.",
 	"Client.saml":                                        "The client's SAML settings. Absent if it does not use SAML.",
 	"Client.token_algorithm":                             "The signature algorithm of the client's tokens. Empty means the cluster's setting.",
