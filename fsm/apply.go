@@ -107,7 +107,7 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 	response.Revokes = killed
 	switch v := value.(type) {
 	case Rotation:
-		response.rotated = !killed && !v.Replayed && !v.Limited
+		response.Rotated = !killed && !v.Replayed && !v.Limited
 		if killed {
 			event.Type, refusal = "session.replayed", badRefresh() // the command succeeded, but the refresh failed
 		} else if v.Limited || (event.repeats && !v.Replayed) { // the receiving node audits an exceeded limit

@@ -83,8 +83,7 @@ type Response struct {
 	Result  Result
 	Refusal *iam.Error
 	Revokes bool // something was taken away, so that its success must not be told before all nodes know
-
-	rotated bool // a refresh token was replaced by a new one
+	Rotated bool // a refresh token was replaced by a new one
 }
 
 // Apply implements raft.FSM.

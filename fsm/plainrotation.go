@@ -9,7 +9,7 @@ import "github.com/keystone-auth/keystone/store"
 // noteRotation sets Result.After in the response to a plain rotation. It must see every entry.
 func (f *FSM) noteRotation(index uint64, answer any) any {
 	response, _ := answer.(Response)
-	if !response.rotated || response.Revokes {
+	if !response.Rotated || response.Revokes {
 		f.beforeRotations.Store(index)
 		return answer
 	}

@@ -22,7 +22,7 @@ var timeFields = map[string]timeKind{
 	"Center": foreign, "FeedTerm": foreign, "FeedPart": foreign, "FedRow": foreign, "SiteStatus": foreign, "SiteEntry": foreign,
 
 	"User.ExpiresAt": chosen, "MembershipTerms.Until": chosen, // but see rewind.moveEnds
-	"User.DisabledUntil": chosen, "User.PasswordExpiresAt": chosen,
+	"User.DisabledUntil": chosen, "User.PasswordExpiresAt": chosen, "SecondList.DisabledUntil": chosen,
 	"User.LockedUntil": perRow, "User.SignedOutAtEnd": perRow,
 	"User.CreatedAt": byClock, "User.UpdatedAt": byClock, "User.LastLogin": byClock, "User.PasswordChangedAt": byClock,
 	"User.Seen": byClock, "User.ConfirmedApart": byClock, "User.EnabledAt": byClock,
