@@ -161,6 +161,7 @@ func TestKeyThatItsSourceRefusesDoesNotWork(t *testing.T) {
 		{"Kong", "ttl timestamptz", "NULL", "now()", ""},
 		{"Doorkeeper", "expires_in int, created_at timestamptz", "NULL, '2020-01-01'", "7200, '2020-01-01'", ""},
 		{"a name with the word token", "token_revoked bool", "false", "true", ""},
+		{"Django OAuth Toolkit", "token_checksum text, expires timestamptz", "'a', NULL", "'b', now()", ""},
 		{"an unknown flag", "leaked bool", "false", "true", "leaked=blocked"},
 		{"a flag with the word key", "is_test_key bool", "false", "true", "is_test_key=blocked"},
 		{"a status", "key_status text", "'live'", "'rotated'", "key_status=[live]"},
@@ -191,6 +192,43 @@ func TestKeyThatItsSourceRefusesDoesNotWork(t *testing.T) {
 				t.Errorf("the scope is %q", said.Scope)
 			}
 		})
+	}
+}
+
+func TestOldTokenOfFastAPIUsersDoesNotWork(t *testing.T) {
+	t.Parallel()
+	const create = `CREATE TABLE accesstoken (user_id int REFERENCES users, token text, created_at timestamptz);
+		INSERT INTO accesstoken VALUES (1, '%s', now()), (1, '%s', now() - interval '2 hours')`
+	a := applicationWithKeys(t, fmt.Sprintf(create, customersKey("ann"), customersKey("old")))
+
+	drafted := a.draftMapping()
+	_, err := a.answer(drafted, "accesstoken=[shop]")
+	if open, _ := errors.AsType[*draft.UndecidedError](err); open == nil {
+		t.Fatalf("without the lifetime: %v", err)
+	}
+
+	text, err := a.answer(drafted, "accesstoken=[shop]", "accesstoken.expiration=[60]")
+	a.check(err)
+	a.check(a.prove(text, customersKey("ann")))
+
+	a.importAll()
+	a.expectKey(true, customersKey("ann"), "within its lifetime")
+	a.expectKey(false, customersKey("old"), "after its lifetime")
+}
+
+func TestSampleFromAnotherColumnProvesNothing(t *testing.T) {
+	t.Parallel()
+	id, refresh := customersKey("id"), customersKey("refresh")
+	const create = `CREATE TABLE apikey (id text, user_id int, key text, refresh_token text);
+		INSERT INTO apikey VALUES ('%s', 1, '%s', '%s')`
+	a := applicationWithKeys(t, fmt.Sprintf(create, id, hashOfKey("ann"), refresh))
+	text, err := a.answer(a.draftMapping(), "apikey=[shop]")
+	a.check(err)
+
+	for _, sample := range []string{id, refresh} {
+		if err := a.prove(text, sample); !errors.Is(err, draft.ErrSampleMayBeHash) {
+			t.Errorf("with the sample %s: %v", sample, err)
+		}
 	}
 }
 

@@ -70,11 +70,12 @@ func chooseKeyOrHash(ctx context.Context, conn *pgx.Conn, o *outline, columns ma
 	return nil
 }
 
-// ErrSampleMayBeHash says that a sample key proves nothing, because it may have been copied from a column of hashes.
-var ErrSampleMayBeHash = errors.New("the sample key is stored as it is, but its column may hold hashes")
+// ErrSampleMayBeHash says that a sample key proves nothing, because it may have been copied from the table.
+var ErrSampleMayBeHash = errors.New("the sample key is stored as it is, but its column may hold hashes or IDs")
 
 var errKeysCannotMove = errors.New("no row of api_keys has the sample key or its SHA-256 hash. " +
-	"Check that the key works in your application. If it does, these keys can't move, " +
+	"Check that the key works in your application, and that the file has no name or quotation marks around it. " +
+	"If so, these keys can't move, " +
 	"because the application salts or encrypts them, or uses another hash function. " +
 	"Leave api_keys out of the mapping, and give their owners new keys")
 
@@ -114,7 +115,7 @@ func (d *Draft) proveKeys(ctx context.Context, conn *pgx.Conn, sample iam.ID) (t
 	}
 
 	if said, in := d.readingOfKeys(); field == "key" && (said != field || in.Name != column) {
-		if err := d.checkPlainKeys(ctx, conn, column); err != nil {
+		if err := d.checkPlainKeys(ctx, conn, column, in.Name); err != nil {
 			return t, err
 		}
 	}
@@ -136,9 +137,11 @@ func (d *Draft) proveKeys(ctx context.Context, conn *pgx.Conn, sample iam.ID) (t
 }
 
 // checkPlainKeys refuses a column in which the sample is stored as it is, if only the operator can know what that means.
-func (d *Draft) checkPlainKeys(ctx context.Context, conn *pgx.Conn, column string) error {
+// That includes every column but the mapped one, because the sample may be a row's ID or a refresh token.
+func (d *Draft) checkPlainKeys(ctx context.Context, conn *pgx.Conn, column, mapped string) error {
+	isSuspect := column != mapped || hasWord(column, "hash", "hashed", "digest", "encrypted")
 	isUnclear, err := mayHold(ctx, conn, d.Tables[schema.MappedAPIKeys].SQL(), column, anyHash)
-	if err != nil || (!isUnclear && !hasWord(column, "hash", "hashed", "digest", "encrypted")) {
+	if err != nil || (!isUnclear && !isSuspect) {
 		return err
 	}
 
@@ -170,7 +173,7 @@ func (d *Draft) UnprovenKeys() string {
 			"To prove it, run keystone import with your --mapping, and one working key in --sample-key-file.")
 	}
 	if o != nil && d.lacksLifetime(o, o.name) {
-		doubts = append(doubts, "The mapping does not say when Laravel Sanctum's tokens expire, so old ones may work.",
+		doubts = append(doubts, "The mapping lacks "+o.settingForLifetime()+", so expired tokens may work.",
 			"Add --answer '"+o.name+"."+lifetimeSetting+"=[MINUTES]', or answer ignored if that setting is null.")
 	}
 	return strings.Join(doubts, " ")

@@ -24,7 +24,7 @@ import (
 var (
 	harmlessKeyColumn = lazyregexp.New(`^(id|uuid|start|tag|note|metadata|description|comment)$|` +
 		`^(last|updated|modified|created|inserted)|prefix|suffix|hint|preview|ratelimit|refill|` +
-		`(count|key|token|secret|hash|digest)$`)
+		`(count|key|token|secret|hash|digest|checksum)$`)
 	// limitingKeyColumn may restrict keys even if all of them have the same value.
 	limitingKeyColumn = lazyregexp.New(`\b(ttl|lifetime|duration|age|remaining|quota|ips?|cidr|origin|referr?er)\b|` +
 		`expir|(allow|white)list`)
@@ -75,7 +75,7 @@ func (d *Draft) rulesOfKeys(ctx context.Context, conn *pgx.Conn, table string, c
 	if d.lacksLifetime(o, table) {
 		open = append(open, Question{
 			Key:  table + "." + lifetimeSetting,
-			Text: "Sanctum refuses tokens that are older than its setting expiration. What does config/sanctum.php say?",
+			Text: "Your application refuses tokens that are older than " + o.settingForLifetime() + ". What is it, in minutes?",
 			Choices: []Choice{
 				{"[MINUTES]", "tokens end this many minutes after their creation"},
 				{mapping.Ignored, "the setting is null"},
@@ -121,12 +121,23 @@ func askAboutKeyColumn(ctx context.Context, conn *pgx.Conn, o *outline, table st
 	return []Question{q}, err
 }
 
-// lacksLifetime tells whether a table is that of Laravel Sanctum, and nothing says how long its tokens last.
+// settingForLifetime names the setting that ends a table's tokens, or is "" if the draft knows none.
+func (o *outline) settingForLifetime() string {
+	switch {
+	case o.named("tokenableid") != "":
+		return "Sanctum's setting expiration in config/sanctum.php"
+	case o.name == "accesstoken" && o.named("createdat") != "":
+		return "the setting lifetime_seconds of FastAPI Users"
+	}
+	return ""
+}
+
+// lacksLifetime tells whether a setting ends a table's tokens, and nothing says how long they last.
 func (d *Draft) lacksLifetime(o *outline, table string) bool {
 	_, isDecided := d.Given.Decision(table + "." + lifetimeSetting)
 	_, isAnswered := d.Given.Answers[table+"."+lifetimeSetting]
 	hasRule := len(d.Given.Tables[schema.MappedAPIKeys.Name].SQL[mapping.ValidUntil]) > 0
-	return o.named("tokenableid") != "" && !isDecided && !isAnswered && !hasRule
+	return o.settingForLifetime() != "" && !isDecided && !isAnswered && !hasRule
 }
 
 // concludeLifetime ends each key some time after its creation. A key of unknown age counts as old.
