@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -18,7 +17,7 @@ import (
 // joinSteps are what a new machine needs besides the join line, to run a node like this one. They name the files of
 // secrets, and never their values.
 type joinSteps struct {
-	config     string   // the new machine's configuration file, which is where this machine's is
+	config     string   // the file that the join line creates
 	files      []string // to copy
 	lines      []string // to add to the configuration
 	byHand     []string // the settings that can't be copied
@@ -29,7 +28,11 @@ type joinSteps struct {
 var initSettings = []string{"KEYSTONE_HTTP", "KEYSTONE_CLUSTER", "KEYSTONE_TIME", "KEYSTONE_TLS_DOMAIN"}
 
 func joinStepsOf(from config.Sources, c config.Config) joinSteps {
-	steps := joinSteps{config: absoluteOrEmpty(cmp.Or(c.File, config.PackagedFile))}
+	steps := joinSteps{config: config.PackagedFile}
+	if c.File != "" && absoluteOrEmpty(c.File) != config.PackagedFile {
+		steps.config = "keystone.yaml" // in the current folder, wherever this machine's is
+	}
+
 	values, _ := portableSettings(from, c)
 	maps.DeleteFunc(values, func(name, _ string) bool { return slices.Contains(initSettings, name) })
 	passed := strings.Fields(joinFlags(c))
@@ -56,6 +59,12 @@ func joinStepsOf(from config.Sources, c config.Config) joinSteps {
 		}
 	}
 
+	for _, name := range slices.Sorted(maps.Keys(c.Traces.Variables)) { // a platform may set them for each machine
+		if c.Traces.Variables[name] != "" {
+			steps.byHand = append(steps.byHand, name)
+		}
+	}
+
 	if len(steps.files) > 0 && steps.config == config.PackagedFile { // they hand the files to the service
 		dropIns, _ := filepath.Glob(filepath.Join(filepath.Dir(kitDropIn), "*.conf"))
 		steps.files = append(steps.files, dropIns...)
@@ -78,8 +87,9 @@ func (s joinSteps) tellBefore(out io.Writer) {
 // tellAfter prints the steps between the join line and the node's start.
 func (s joinSteps) tellAfter(out io.Writer) {
 	if len(s.lines) > 0 {
-		fmt.Fprintf(out, "Before you start the node there, give it this node's other settings:\n\n"+
-			"  printf '%%s\\n' \\\n    %s \\\n    >> %s\n", shellWords(s.lines, " \\\n    "), cli.ShellWord(s.config))
+		// If the configuration is elsewhere, ls fails. Otherwise the lines would go into a file that no node reads.
+		fmt.Fprintf(out, "Before you start the node there, add this node's other settings to its new configuration:\n\n"+
+			"  ls %[1]s && printf '%%s\\n' \\\n    %[2]s \\\n    >> %[1]s\n", s.config, shellWords(s.lines, " \\\n    "))
 
 		if s.config == config.PackagedFile {
 			fmt.Fprintln(out, "  systemctl daemon-reload")
