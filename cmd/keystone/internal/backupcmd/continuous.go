@@ -98,7 +98,7 @@ func listContinuousBackup(cmd *cobra.Command, k *keyFlags) error {
 
 func warnOfStandby(cmd *cobra.Command, source *backuptable.Table) {
 	if source.IsStandby() {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning: no primary server answers, so this was read from a standby, "+
-			"which may lack the last changes.")
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the database allows only reading. If it is a standby server, "+
+			"it may lack the last changes.")
 	}
 }

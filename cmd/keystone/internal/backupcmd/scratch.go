@@ -8,6 +8,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/store"
 )
 
 // withScratch gives work a temporary folder for data that is not encrypted. The folder is removed even after Ctrl-C.
@@ -32,6 +34,10 @@ func withScratch[T any](cmd *cobra.Command, work func(folder string) (T, error))
 
 	select {
 	case err := <-done:
+		if store.IsFull(err) { // the error would blame the backup
+			return none, fmt.Errorf("the backup was not checked, because %s is full. Set TMPDIR to a folder that has room",
+				os.TempDir())
+		}
 		return out, err
 	case <-ctx.Done():
 		return none, errors.New("the command was interrupted")

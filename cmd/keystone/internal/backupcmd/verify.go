@@ -140,7 +140,8 @@ func (k *keyFlags) chooseBackup(cmd *cobra.Command, args []string, scratch strin
 	case len(args) == 0:
 		path = filepath.Join(scratch, "continuous.ksb")
 		if err := k.extractNewest(cmd, path, scratch); err != nil {
-			return "", "", fmt.Errorf("no file was named, and the continuous backup is not usable: %w", err)
+			return "", "", fmt.Errorf("no file was named, and the continuous backup is not usable. "+
+				"keystone backup extract would say: %w", err)
 		}
 		return path, "the continuous backup", nil
 
