@@ -232,6 +232,21 @@ func TestSampleFromAnotherColumnProvesNothing(t *testing.T) {
 	}
 }
 
+func TestKeysOfOrganizationsAreNotTakenForThoseOfDeletedUsers(t *testing.T) {
+	t.Parallel()
+	a := applicationWithKeys(t, `CREATE TABLE organization (id text PRIMARY KEY); INSERT INTO organization VALUES ('acme');
+		CREATE TABLE apikey ("referenceId" text, key text); INSERT INTO apikey VALUES ('1', 'a'), ('acme', 'b')`)
+	text := a.draftMapping()
+
+	if _, err := a.answer(text, "apikey=[shop]"); !strings.Contains(fmt.Sprint(err), "names organizations") {
+		t.Errorf("with a key of an organization: %v", err)
+	}
+
+	testimport.Execute(t, a.url, `UPDATE apikey SET "referenceId" = 'a deleted user' WHERE key = 'b'`)
+	_, err := a.answer(text, "apikey=[shop]")
+	a.check(err)
+}
+
 func TestAnswerThatNobodyAskedFor(t *testing.T) {
 	t.Parallel()
 	a := newApplication(t, `CREATE TABLE orders (user_id int REFERENCES users); INSERT INTO orders VALUES (1);

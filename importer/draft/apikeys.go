@@ -202,6 +202,9 @@ func (d *Draft) mapKeysOf(ctx context.Context, conn *pgx.Conn, key string) error
 	var t mapping.Table
 	var err error
 	if !isStored {
+		if err := d.refuseKeysOfOrganizations(ctx, conn, o); err != nil {
+			return err
+		}
 		if t.Access, err = d.rulesOfKeys(ctx, conn, key, columns); err != nil {
 			return err
 		}
@@ -261,6 +264,27 @@ func queryOfKeys(ctx context.Context, conn *pgx.Conn, o *outline, columns map[st
 
 func (o *outline) isOfBetterAuth() bool {
 	return o.named("remaining") != "" && o.named("refillamount") != ""
+}
+
+// refuseKeysOfOrganizations fails if Better Auth's column for the owner names organizations. Their keys would be
+// skipped like those of deleted users, which a comparison does not count as differences.
+func (d *Draft) refuseKeysOfOrganizations(ctx context.Context, conn *pgx.Conn, o *outline) error {
+	owner := o.named("referenceid")
+	tenants := d.allSchemas.first(func(t *outline) bool { return singular(t.name) == "organization" && !t.hidden })
+	if owner == "" || tenants == nil || tenants.named("id") == "" {
+		return nil
+	}
+
+	const probe = "SELECT EXISTS (SELECT FROM %s k JOIN %s t ON t.%s::text = k.%s::text)"
+	sql := fmt.Sprintf(probe, o.qualified(), tenants.qualified(), postgres.Quote(tenants.named("id")), postgres.Quote(owner))
+
+	var found bool
+	if err := conn.QueryRow(ctx, sql).Scan(&found); err != nil || !found {
+		return err
+	}
+	return fmt.Errorf("%s.%s names organizations, and an answer imports only the keys of users. "+
+		"Write the table api_keys into the mapping yourself: join the table %s, and name its id under organization",
+		o.name, owner, tenants.name)
 }
 
 // keysOfUsersOnly returns a WHERE clause for a table whose owners may be of several kinds, as in Laravel Sanctum.
