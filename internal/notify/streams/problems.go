@@ -13,7 +13,7 @@ type Problem struct {
 	Text   string `cbor:"2,keyasint"`
 }
 
-// OwnProblems returns the problems of the deliveries that this node is making.
+// OwnProblems returns the problems of the deliveries that this node has tried since it became the leader.
 func (s *Service) OwnProblems(context.Context, struct{}) (all []Problem, _ error) {
 	for _, problem := range s.problems.Range {
 		all = append(all, problem.(Problem))

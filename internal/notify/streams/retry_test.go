@@ -1,6 +1,8 @@
 package streams
 
 import (
+	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -80,5 +82,35 @@ func TestWebhookFollowsItsReceiver(t *testing.T) {
 		if first, retry, nextLeader := <-ids, <-ids, <-ids; first != retry || first != nextLeader {
 			t.Errorf("%+v: the ids are %s, %s and %s", c, first, retry, nextLeader)
 		}
+	}
+}
+
+func TestPausedWebhookKeepsItsProblem(t *testing.T) {
+	state := teststate.New(t)
+	state.Must(t, &fsm.Activate{Version: fsm.Version()})
+	s := &Service{State: state.Replica(), Now: state.Now, Log: slog.New(slog.DiscardHandler)}
+
+	hook := iam.Stream{ID: iam.NewID(), Kind: iam.StreamWebhook, URL: "https://receiver.example"}
+	s.Keys = vault.Keys{State: state.Replica(), Sealer: secret.NewSealer(secret.NewClusterSecret())}
+	hook.Secret, _, _ = s.NewSecret(t.Context(), hook.ID)
+	state.Must(t, &fsm.PutStream{Stream: hook})
+
+	d := s.newDelivery(s.active()[0])
+	d.fail(t.Context(), parcel{}, errors.New("connection refused"))
+	d.pause(t.Context())
+	if len(s.active()) > 0 {
+		t.Fatal("the webhook is not paused")
+	}
+
+	d.run(t.Context())
+	if got, _ := s.OwnProblems(t.Context(), struct{}{}); len(got) != 1 || got[0].Text != "connection refused" {
+		t.Errorf("the problems are %+v", got)
+	}
+
+	notLeading, cancel := context.WithCancel(t.Context())
+	cancel()
+	s.Run(notLeading)
+	if got, _ := s.OwnProblems(t.Context(), struct{}{}); len(got) > 0 {
+		t.Errorf("a former leader still has the problems %+v", got)
 	}
 }

@@ -32,6 +32,8 @@ const (
 
 // Run sends until ctx ends, which is when this node no longer leads.
 func (s *Service) Run(ctx context.Context) {
+	defer s.problems.Clear() // not before, so that a paused stream keeps its problem
+
 	var working sync.WaitGroup
 	defer working.Wait()
 
@@ -112,7 +114,6 @@ func (p parcel) empty() bool { return len(p.entries)+len(p.events) == 0 && p.ver
 func (d *delivery) run(ctx context.Context) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
-	defer d.problems.Delete(d.stream.ID)
 
 	for {
 		out, on, err := d.next()
