@@ -218,6 +218,21 @@ const steps = {
 		await page.getByRole("heading", { level: 1, name: /^Applications/ }).waitFor();
 	},
 
+	async "the next file keeps the choices for the columns that it has"() {
+		const choose = (name, text) => page.getByLabel("File", { exact: true }).setInputFiles({ name, mimeType: "text/csv", buffer: Buffer.from(text) });
+		await visit("/imports");
+		await choose("rooms.csv", "username,Floor,Room\nnoor,2,7\n");
+		await page.getByLabel("Floor", { exact: true }).selectOption("attributes.floor");
+		await page.getByLabel("Room", { exact: true }).selectOption("attributes.room");
+		await button("Import").click();
+		await shows("The file was imported");
+
+		await choose("floors.csv", "username,Floor\nomar,3\n");
+		await until("the choice is kept", async () => (await page.getByLabel("Floor", { exact: true }).inputValue()) === "attributes.floor");
+		await button("Import").click();
+		await shows("The file was imported");
+	},
+
 	async "an interrupted save says how far it has come"() {
 		await must("PUT", "look", { logo: btoa('<svg xmlns="http://www.w3.org/2000/svg"/>') });
 		await visit("/settings?tab=branding");

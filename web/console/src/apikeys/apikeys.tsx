@@ -13,6 +13,7 @@ import { endOfKey } from "./end";
 interface Owner {
 	id: string;
 	service?: boolean;
+	robot?: boolean;
 }
 
 const createKey = ({ id, service }: Owner, body: Schemas["APIKeyRequest"]) =>
@@ -51,7 +52,8 @@ const createAction = (owner: Owner): Action => ({
 			<Field label="Name" name="name" required hint="What the key is for." autoFocus />
 			<Field label="Scopes" name="scopes" placeholder="read:orders" hint="Separate the scopes with spaces. The key's owner must have these scopes." />
 			<Field label="Days until it expires" name="expires_in_days" type="number" min={1} max={730} defaultValue={90} />
-			{!owner.service && <Field label="Application" name="application" hint="Optional: the client ID of the application that the key is for. The key gets that application's audiences, access rules and claims." />}
+			{owner.robot && <Field label="API" name="application" required hint="The client ID of the API that the key is for. The API must admit one of the robot's roles or groups." />}
+			{!owner.service && !owner.robot && <Field label="Application" name="application" hint="Optional: the client ID of the application that the key is for. The key gets that application's audiences, access rules and claims." />}
 		</>
 	),
 	run: async (entered) => {
@@ -65,7 +67,7 @@ const createAction = (owner: Owner): Action => ({
 	},
 });
 
-const mayBeRotated = (key: Schemas["APIKey"]) => !key.rotated && !key.suspended;
+const mayBeRotated = (key: Schemas["APIKey"]) => !key.rotated && !key.suspended && !key.paused_since;
 
 const rotateAction = (owner: Owner, keys: Schemas["APIKey"][]): Action => ({
 	label: "Rotate an API key",
@@ -106,7 +108,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								{keys.map((key) => (
 									<li key={key.id}>
 										<span>
-											<bdi>{key.name}</bdi> <span className="quiet">{[key.last_four && `…${key.last_four}`, key.rotated && "rotated", key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), endOfKey(key.expires_at, of)].filter(Boolean).join(" · ")}</span>
+											<bdi>{key.name}</bdi> <span className="quiet">{[key.last_four && `…${key.last_four}`, key.rotated && "rotated", key.paused_since && "paused by an import", key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), endOfKey(key.expires_at, of)].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={key.last_used_at} empty="never used" />
 									</li>

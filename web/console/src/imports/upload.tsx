@@ -28,6 +28,8 @@ async function send({ file, options: { name, on_conflict, encoding, date_order, 
 	return must(call.POST("/api/v1/admin/import/file", { body: { name, on_conflict, encoding, date_order, columns, ignore_unknown_status, verify_addresses, administrators, most_suspended, suspend_missing, take_over, file_name: file.name, content: await base64Of(file), dry_run: dry } }));
 }
 
+const isAboutColumns = (error: unknown) => refusal(error)?.details?.some(({ field }) => field === "columns");
+
 // UploadCard imports a file, and only with the options whose preview is on the screen.
 export function UploadCard() {
 	const [file, setFile] = useState<File>();
@@ -35,16 +37,21 @@ export function UploadCard() {
 	const [last, setLast] = useState<Schemas["ImportFileReport"]>(); // its columns stay in sight while a change of them is tried
 	const sending = useMutation({ mutationFn: send, onSuccess: setLast });
 	const report = sending.data;
-	const preview = (file: File | undefined, options: Options) => {
+	const preview = (file: File | undefined, options: Options, afterward?: Parameters<typeof sending.mutate>[1]) => {
 		setFile(file);
 		setOptions(options);
-		return file ? sending.mutate({ file, options, dry: true }) : sending.reset();
+		return file ? sending.mutate({ file, options, dry: true }, afterward) : sending.reset();
 	};
 	// The corrected file is read like the last one. Permissions, such as that to suspend people, are given for one file only.
 	const choose = (file: File | undefined) => {
 		const { columns, date_order } = options;
+		// Another list has other columns, so it keeps only the choices for the columns that it has.
+		const keepSharedChoices = (report: Schemas["ImportFileReport"]) => {
+			const shared = Object.entries(columns ?? {}).filter(([chosen]) => report.columns?.some(({ header }) => header === chosen));
+			return shared.length > 0 && preview(file, { columns: Object.fromEntries(shared), date_order });
+		};
 		setLast(undefined);
-		preview(file, { columns, date_order });
+		preview(file, { columns, date_order }, { onError: (error) => columns && isAboutColumns(error) && preview(file, { date_order }, { onSuccess: keepSharedChoices }) });
 	};
 	const importing = sending.isPending && !sending.variables.dry;
 	const imported = report && !report.dry_run;
@@ -52,7 +59,7 @@ export function UploadCard() {
 	useUnsaved(hasChoices);
 	const unknownStatus = refusal(sending.error)?.details?.some(({ field }) => field === "ignore_unknown_status");
 	const invalidText = refusal(sending.error)?.details?.some(({ field }) => field === "encoding");
-	const refusesColumns = !last && refusal(sending.error)?.details?.some(({ field }) => field === "columns");
+	const refusesColumns = !last && isAboutColumns(sending.error);
 	const unreadDates = last?.notes.some(({ field, outcome }) => ["expires_at", "blocked_until", "valid_from", "password_expires_at"].includes(field ?? "") && outcome === "refused");
 	const namesProtected = last?.notes.some(({ rule }) => rule === "protected");
 	const changes = report?.counts.some(({ created, updated, suspended = 0, restricted = 0 }) => created + updated + suspended + restricted > 0);
@@ -266,7 +273,7 @@ function OptionFields({ options, report, change }: { options: Options; report?: 
 				<summary>More options</summary>
 				<div className="fields pair">
 					<Select label="If a username, email address or other name is already in use" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
-					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="Enter the name of an earlier import to continue it. This is needed only if the file has neither email addresses nor password hashes." {...typed("name")} />
+					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="Enter a new name for a second list of the same people, or the name of an earlier import to continue it." {...typed("name")} />
 					<Field label="Encoding" key={`encoding ${options.encoding}`} defaultValue={options.encoding} placeholder={report?.encoding} hint="The name of an encoding other than UTF-8, such as windows-1257 or cp850." {...typed("encoding")} />
 				</div>
 			</details>

@@ -44,7 +44,7 @@ export function RobotKeys({ robot }: { robot: Editable<User> }) {
 	const { row } = robot;
 	return (
 		<div className="split">
-			<APIKeys id={row.id} of={row} />
+			<APIKeys id={row.id} of={row} robot />
 			<EditCard title="Rules" of={{ ...robot, allowed: allows(row, "administer_user") }} read={readExpiry}>
 				{(user) => <Expiry at={user.expires_at} />}
 			</EditCard>
