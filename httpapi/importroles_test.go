@@ -54,7 +54,7 @@ func TestFileDecidesWhoHasItsRoleUser(t *testing.T) {
 	}{
 		{"ada,user;editor\nben,guest", []string{"editor", "user"}, []string{"guest", "own-profile"}},
 		{"ada,editor\nben,user", []string{"editor", "own-profile"}, []string{"user"}},
-		{"ada,editor\nben,guest", []string{"editor", "own-profile"}, []string{"guest", "user"}},
+		{"ada,editor\nben,guest", []string{"editor", "own-profile"}, []string{"guest", "own-profile"}},
 	} {
 		get[api.ImportFileReport](s, uploadOf(t, fileOf("wiki.csv", "username,roles\n"+night.rows)).as(s.admin.AccessToken))
 
@@ -63,6 +63,11 @@ func TestFileDecidesWhoHasItsRoleUser(t *testing.T) {
 				t.Errorf("after %q, %s has the roles %v", night.rows, name, got)
 			}
 		}
+	}
+
+	get[api.ImportFileReport](s, uploadOf(t, fileOf("wiki.csv", "username,roles\ncleo,guest")).as(s.admin.AccessToken))
+	if roles := s.imported("cleo").Roles; slices.Contains(roles, "user") {
+		t.Errorf("a newcomer in a file of guests has the roles %v", roles)
 	}
 
 	role := get[api.Role](s, fetch("/admin/roles/own-profile").as(s.admin.AccessToken))

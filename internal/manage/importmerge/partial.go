@@ -289,7 +289,8 @@ func (p *partialBatch) roleForEverybody(u *api.ImportUser) string {
 
 	id, _ := iam.ParseID(u.ID)
 	hadOwnProfile := slices.Contains(p.storedRecord(iam.ImportUser, id).ListedRoles, p.ownProfile)
-	if slices.Contains(u.Roles, iam.RoleOwnProfile) || (hadOwnProfile && !p.ownProfile.IsZero()) {
+	importHasOwnProfile := p.sourceHas["roles"] && p.storedRecord(iam.ImportRole, p.ownProfile).Source == p.source
+	if slices.Contains(u.Roles, iam.RoleOwnProfile) || ((hadOwnProfile || importHasOwnProfile) && !p.ownProfile.IsZero()) {
 		return iam.RoleOwnProfile
 	}
 	return p.defaultRole
