@@ -100,8 +100,9 @@ func printFileImport(out io.Writer, r api.ImportFileReport, o importer.Options, 
 		return
 	}
 
-	if r.SkippedRemovals > 0 && r.Finished && !r.DryRun && refused == 0 {
-		fmt.Fprintln(out, "The import has ended, but without the removals above.")
+	keepsAccess := r.SkippedRemovals > 0 || effectsOfFile(r).AtBrake > 0
+	if keepsAccess && r.Finished && !r.DryRun && refused == 0 {
+		fmt.Fprintln(out, "The import has ended, but some people keep access that the file does not give them.")
 		return
 	}
 

@@ -30,3 +30,19 @@ func TestReportOfARefusedFile(t *testing.T) {
 		}
 	}
 }
+
+func TestFileThatLeavesAccessIsNotComplete(t *testing.T) {
+	for name, report := range map[string]api.ImportFileReport{
+		"skipped removal": {SkippedRemovals: 1, Counts: []api.ImportCounts{{Kind: "user", Read: 1, Updated: 1}}},
+		"brake":           {Counts: []api.ImportCounts{{Kind: "user", Read: 1, Updated: 1, RefusalEffects: api.RefusalEffects{AtBrake: 9}}}},
+	} {
+		report.Finished = true
+
+		var out strings.Builder
+		printFileImport(&out, report, importer.Options{FileOutcome: &importer.Outcome{}}, "")
+
+		if text := out.String(); strings.Contains(text, "is complete") || !strings.Contains(text, "keep access") {
+			t.Errorf("%s:\n%s", name, text)
+		}
+	}
+}
