@@ -132,6 +132,7 @@ func (a *Actor) obstacleToOwnedRow(after *store.Reader, owner iam.ID, c store.Ch
 
 	_, isRevocation := c.Row.(iam.Revocation)
 	_, isFactor := c.Row.(iam.Factor)
+	_, isKey := c.Row.(iam.APIKey)
 	takesAway := isRevocation || (c.Deleted && (!isFactor || !next.Active))
 
 	switch {
@@ -139,6 +140,8 @@ func (a *Actor) obstacleToOwnedRow(after *store.Reader, owner iam.ID, c store.Ch
 		return unseen("user")
 	case a.agent.Kind == iam.AgentProvider:
 		return a.obstacleToProviderRow(c)
+	case takesAway && isKey && u.Robot: // a leak can't wait, even if the robot is protected
+		return nil
 	case takesAway:
 		return agentShutsOut(a, OfUser(u))
 	}

@@ -45,7 +45,7 @@ func init() {
 		CreateSetupCode: {administrators, opensAccount},
 		RemoveFactors:   {administrators, opensAccount},
 		CreateUserKey:   {administrators, []check{agentManagesRobot, agentOpens}},
-		RevokeUserKey:   {administrators, []check{agentManagesRobot, agentShutsOut}},
+		RevokeUserKey:   {administrators, []check{agentManagesRobot}},
 
 		CreateGroup:     {checks: []check{agentChangesGroup}},
 		UpdateGroup:     {checks: []check{agentChangesGroup}},
