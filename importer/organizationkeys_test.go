@@ -197,3 +197,27 @@ func TestEndedKeysTravelWithAnExport(t *testing.T) {
 	first.check(err)
 	copyAndExpect("", "after revoke-all")
 }
+
+func TestMoveByExportDoesNotLengthenARotatedKey(t *testing.T) {
+	t.Parallel()
+	first := applicationWithMerchants(t)
+	testimport.Execute(t, first.url, "DELETE FROM api_keys WHERE n > 3")
+	first.importKeys()
+
+	operator, robot := first.node.Operator(), client.KeyOwner{User: "merchant-1-robot"}
+	list, err := operator.APIKeys(t.Context(), robot)
+	first.check(err)
+	_, err = operator.RotateAPIKey(t.Context(), robot, list.APIKeys[0].ID, api.APIKeyRotation{})
+	first.check(err)
+
+	second := &application{T: t, url: testpostgres.Database(t), node: testnode.New(t)}
+	_, err = export.Run(t.Context(), second.url, testimport.SnapshotOf(first.node), export.Options{})
+	first.check(err)
+	first.check(second.syncKeys("SELECT"))
+
+	moved := &application{T: t, url: first.url, mapping: first.mapping, node: second.node}
+	moved.importKeys(func(o *importer.Options) { o.Name = "old-database" })
+	if here, there := first.workingMerchantKeys(), moved.workingMerchantKeys(); here != "1 2 3" || there != "1 2" {
+		t.Errorf("the first cluster accepts %q, and the second %q", here, there)
+	}
+}

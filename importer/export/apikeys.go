@@ -14,7 +14,8 @@ import (
 
 // Only imported API keys are exported. Keystone keeps no record of its own keys after they end, so an old export could
 // bring a revoked one back. An imported key that has ended leaves a row without a hash, so that the next cluster keeps it
-// out too. A paused or suspended key has no row, which pauses it there.
+// out too. A paused or suspended key has no row, which pauses it there. A rotated key counts as ended, because the
+// next cluster would not know of the rotation, and an import of the old database would give the key its full lifetime.
 
 var keyRecords = Kind[iam.Imported]{
 	page: func(r *store.Reader, after iam.ID, most int) []iam.Imported {
@@ -40,6 +41,7 @@ func (s *State) ImportedKeys(yield func(iam.Imported, iam.APIKey) bool) {
 func (s *State) apiKeyRows(yield func([]any) bool) {
 	for rec := range keyRecords.All(s) {
 		k, isLive := s.ImportedKey(rec)
+		isLive = isLive && !k.Rotated
 		if isLive && (k.PausedSince != 0 || access.APIKeySuspended(s.Reader, k)) {
 			continue
 		}
