@@ -40,6 +40,8 @@ type APIKey struct { //nolint:revive // a Key signs tokens
 	LastFour string `json:"last_four,omitzero"`
 	// Whether a newer key has replaced this one, which works only until expires_at.
 	Rotated bool `json:"rotated,omitzero"`
+	// Whether the key is refused until a change is undone, for example because its robot or organization is disabled.
+	Paused bool `json:"paused,omitzero"`
 	// Since when an import has paused the key, because its row is missing or its owner is disabled. The key ends unless
 	// both return within 30 days.
 	PausedSince *time.Time `json:"paused_since,omitzero"`

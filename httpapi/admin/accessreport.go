@@ -259,6 +259,7 @@ func (a *API) allAPIKeys(_ context.Context, x *engine.Exchange, _ engine.Nothing
 		out.APIKeys = engine.Each(keys, func(k iam.APIKey) api.APIKey {
 			shown := render.APIKey(k)
 			shown.Suspended = access.APIKeySuspended(m.State, k)
+			shown.Paused = a.OAuth.IsPaused(m.State, k)
 			shown.Owner = new(credentialParty(m.State, x.Caller.Permissions(), k.Owner))
 			if shown.Owner.ID == "" {
 				shown.Name = ""

@@ -10,6 +10,7 @@ var apiDoc = map[string]string{
 	"APIKey.last_four":                                   "The last four characters of the secret. Imported keys, and keys from before release 0.13.0, don't have this field.",
 	"APIKey.last_used_at":                                "When the key was last used, to within a few minutes. Null if it was never used.",
 	"APIKey.owner":                                       "The user or service that owns the key. Only the list of all keys has this field.",
+	"APIKey.paused":                                      "Whether the key is refused until a change is undone, for example because its robot or organization is disabled.",
 	"APIKey.paused_since":                                "Since when an import has paused the key, because its row is missing or its owner is disabled. The key ends unless both return within 30 days.",
 	"APIKey.rotated":                                     "Whether a newer key has replaced this one, which works only until expires_at.",
 	"APIKey.suspended":                                   "Whether Keystone suspended the key when the cluster was restored or recovered. The key doesn't work until an administrator resumes it.",

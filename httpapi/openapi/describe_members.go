@@ -252,7 +252,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"UndoneChangesRequest.change": "deleted", "UndoneChangesRequest.numbers": leftOut{}, "UndoneChangesRequest.names": leftOut{},
 	"UndoneChangesRequest.actor": leftOut{}, "UndoneChangesRequest.all": leftOut{}, "UndoneChangesRequest.dry_run": leftOut{},
 	"APIKeysChanged.ids": []string{"0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d"}, "APIKey.suspended": leftOut{},
-	"APIKey.last_four": "x7Qk", "APIKey.rotated": leftOut{}, "APIKeyRotation.grace_seconds": 86400,
+	"APIKey.last_four": "x7Qk", "APIKey.rotated": leftOut{}, "APIKey.paused": leftOut{}, "APIKeyRotation.grace_seconds": 86400,
 	"APIKey.name": "Nightly export", "APIKey.scopes": []string{"read:orders"}, "APIKey.key": "ksk_…", "APIKey.application": leftOut{},
 	"delivery": "queued", "setup_link_delivery": "queued", "delivery_problem": "The mail server was unreachable, or it temporarily refused the email.", "UnsentEmail.purpose": "setup_link",
 	"managed_by": []string{}, "allow_requests": false, "require_second_person": false, "max_membership": 0, "MembersChanged.until": leftOut{},

@@ -5,8 +5,10 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // APIKey describes a key without its secret.
@@ -36,11 +38,19 @@ func APIKey(k iam.APIKey) api.APIKey {
 func APIKeys(s *oauth.Service, owner iam.ID) (api.APIKeys, error) {
 	all, err := s.APIKeys(owner)
 	out := api.APIKeys{APIKeys: make([]api.APIKey, 0, len(all))}
-	for _, k := range all {
-		shown := APIKey(k)
-		shown.Suspended = s.IsSuspended(k)
-		out.APIKeys = append(out.APIKeys, shown)
+	if err != nil {
+		return out, err
 	}
+
+	err = s.State.Read(func(r *store.Reader) error {
+		for _, k := range all {
+			shown := APIKey(k)
+			shown.Suspended = access.APIKeySuspended(r, k)
+			shown.Paused = s.IsPaused(r, k)
+			out.APIKeys = append(out.APIKeys, shown)
+		}
+		return nil
+	})
 	return out, err
 }
 

@@ -86,7 +86,7 @@ func printAPIKeys(cmd *cobra.Command, all api.APIKeys, withOwners bool) error {
 		if k.Rotated {
 			k.Name += " (rotated)"
 		}
-		if k.PausedSince != nil {
+		if k.Paused {
 			k.Name += " (paused)"
 		}
 

@@ -63,7 +63,10 @@ func TestOrganizationManagesTheKeysOfItsRobots(t *testing.T) {
 
 	c.wants(200, "root", "PATCH /admin/clients/payments", `{"admit":[]}`)
 	c.lacks(open(own).Shows("Paused").Page, "rotate-key")
+	c.has(c.wants(200, "kim", "GET /admin/users/acme-prod/api-keys", ""), `"paused":true`)
+	c.has(c.wants(200, "root", "GET /admin/api-keys", ""), `"paused":true`)
 	c.wants(200, "root", "PATCH /admin/clients/payments", `{"admit":["merchant"]}`)
+	c.lacks(c.wants(200, "root", "GET /admin/api-keys", ""), "paused")
 
 	open(own).Submit("rotate-key", foreignKey, "grace", "0").Shows("was not rotated")
 	open(own).Submit("revoke-key", foreignKey)
@@ -83,4 +86,27 @@ func TestOrganizationManagesTheKeysOfItsRobots(t *testing.T) {
 	c.wants(403, "gus", "POST /admin/users/gina/api-keys", `{"name":"a"}`)
 	c.wants(403, "gus", "GET /admin/users/gina/api-keys", "")
 	c.wants(403, "gina", "GET /admin/users/globex-prod/api-keys", "")
+}
+
+func TestOrganizationOnlyRevokesTheKeysOfAProtectedRobot(t *testing.T) {
+	testcluster.InParallel(t)
+	c := newTwoCompanies(t, func(*node.Config) {})
+	c.wants(201, "root", "POST /admin/roles", `{"name":"payouts","protected":true}`)
+	c.wants(201, "root", "POST /admin/clients", `{"client_id":"payments","name":"Payments","protocol":"api",
+		"audiences":["urn:payments"],"admit":["payouts"],"self_service_keys":["organizations"]}`)
+
+	const keys, request = "/admin/users/acme-prod/api-keys", `{"name":"Production","application":"payments"}`
+	robot := c.idIn(c.wants(201, "root", "POST /admin/users",
+		`{"username":"acme-prod","is_robot":true,"organization":"acme","roles":["payouts"]}`))
+	first := c.idIn(c.wants(201, "root", "POST "+keys, request))
+	second := c.idIn(c.wants(201, "root", "POST "+keys, request))
+
+	c.wants(403, "kim", "POST "+keys, request)
+	c.wants(403, "kim", "POST "+keys+"/"+first+"/rotate", "{}")
+	c.wants(404, "gus", "DELETE "+keys+"/"+first, "")
+
+	c.wants(200, "kim", "DELETE "+keys+"/"+first, "")
+	c.signIn("kim", "/account/people").Open(testcluster.Issuer+"/account/people/robot?colleague="+robot).
+		Submit("revoke-key", second).Shows("The key is revoked.")
+	c.lacks(c.wants(200, "root", "GET "+keys, ""), first, second)
 }

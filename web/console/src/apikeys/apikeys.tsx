@@ -67,7 +67,7 @@ const createAction = (owner: Owner): Action => ({
 	},
 });
 
-const mayBeRotated = (key: Schemas["APIKey"]) => !key.rotated && !key.suspended && !key.paused_since;
+const mayBeRotated = (key: Schemas["APIKey"]) => !key.rotated && !key.suspended && !key.paused;
 
 const rotateAction = (owner: Owner, keys: Schemas["APIKey"][]): Action => ({
 	label: "Rotate an API key",
@@ -108,7 +108,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								{keys.map((key) => (
 									<li key={key.id}>
 										<span>
-											<bdi>{key.name}</bdi> <span className="quiet">{[key.last_four && `…${key.last_four}`, key.rotated && "rotated", key.paused_since && "paused by an import", key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), endOfKey(key.expires_at, of)].filter(Boolean).join(" · ")}</span>
+											<bdi>{key.name}</bdi> <span className="quiet">{[key.last_four && `…${key.last_four}`, key.rotated && "rotated", key.paused && (key.paused_since ? "paused by an import" : "paused"), key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), endOfKey(key.expires_at, of)].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={key.last_used_at} empty="never used" />
 									</li>

@@ -134,7 +134,7 @@ function KeyOwner({ owner }: { owner: Schemas["CredentialParty"] }) {
 
 const keyColumns: Column<Schemas["APIKey"]>[] = [
 	["Owner", (key) => key.owner && <KeyOwner owner={key.owner} />],
-	["Name", (key) => <bdi>{key.suspended ? `${key.name} (suspended)` : key.name}</bdi>],
+	["Name", (key) => <bdi>{[key.name, key.suspended && "(suspended)", key.paused && "(paused)"].filter(Boolean).join(" ")}</bdi>],
 	["Scopes", (key) => key.scopes.join(" "), true],
 	["Application", (key) => key.application, true],
 	["Expires", (key) => exactly(key.expires_at), true],
