@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
+	"github.com/keystone-auth/keystone/internal/run/phase"
 	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/test/virtualtime"
 )
@@ -21,6 +22,7 @@ func TestRefreshQueueOverflows(t *testing.T) {
 		s.metrics = newMetrics(s.Config)
 		request := func(grant string) (*Exchange, func(), error) {
 			x := &Exchange{server: s, Route: new(Route), HTTP: new(fasthttp.RequestCtx)}
+			x.phases = &phase.Record{Context: s.life}
 			ctx, cancel := x.RequestContext()
 			defer cancel()
 			leave, err := x.QueueGrant(ctx, &oauth.Request{Grant: grant})

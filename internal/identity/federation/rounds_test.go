@@ -266,6 +266,7 @@ func TestSignInShowsThatASilentSAMLProviderWorks(t *testing.T) {
 
 	link.User = ada.ID
 	c.state.Must(t, &fsm.ConfirmSignIn{Link: link})
+	c.outage = answerWith(503, "") // the leader's own first round may overlap the first step
 	c.lead(time.Hour)
 
 	for _, step := range []struct {

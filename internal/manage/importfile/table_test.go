@@ -95,16 +95,17 @@ func TestOneTableInEveryFormat(t *testing.T) {
 		files := textFormats(t, rows)
 		files["Excel"] = workbook(t, rows...)
 
-		const want = `role user note=name
+		const want = `role user
 role clerk
+role own-profile note=name
 group Deck
 group Galley
 group Sales
 group A, B
 user ada email=ada@example.com name=Ada/Dvořák attributes=map[desk:=1] external=7 verified hash must-change ` +
 			`expires=2091-01-01 roles=[clerk user] groups=[Deck Galley Sales]
-user ben name=Ben/Null disabled until=2946-01-02 groups=[A, B Deck]
-user cem@example.com external=9 disabled password-until=2946-01-02 groups=[A, B]
+user ben name=Ben/Null disabled until=2946-01-02 roles=[own-profile] groups=[A, B Deck]
+user cem@example.com external=9 disabled password-until=2946-01-02 roles=[own-profile] groups=[A, B]
 refused in 5, email`
 		if got := read(files["CSV"], o); !strings.HasPrefix(got, want) {
 			t.Errorf("got\n%s\nwant\n%s", got, want)

@@ -41,7 +41,7 @@ func TestRowsOfANewerCenter(t *testing.T) {
 
 // TestClientFieldsThatSitesKnow: a client travels whole, and an older site ignores the fields that it does not know.
 func TestClientFieldsThatSitesKnow(t *testing.T) {
-	if fields := len(reflect.VisibleFields(reflect.TypeFor[iam.Client]())); fields != 89 {
+	if fields := len(reflect.VisibleFields(reflect.TypeFor[iam.Client]())); fields != 90 {
 		t.Errorf("iam.Client has %d fields now: if a new one restricts access, name it in Row.Needs, and if it is secret, add it to WithLocalPart", fields)
 	}
 }
