@@ -91,7 +91,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          manual: /docs/guide/run/checklist.html#network
+          manual: /docs/guide/start/install.html#which-ports-to-open-in-the-firewall
           summary: Connections between {{ $labels.instance }} and the other nodes work in only one direction.
           description: Allow the cluster port in both directions in the firewall.
       - alert: KeystoneDiskFilling
@@ -165,7 +165,7 @@ groups:
         expr: increase(keystone_token_checks_slow_total[5m]) >= 10
         labels: {severity: warning}
         annotations:
-          manual: /docs/guide/run/troubleshoot.html#why-was-this-request-refused
+          manual: /docs/guide/reference/traces.html#slow-requests-and-traces
           summary: "{{ $labels.instance }} took more than 250 ms for ten or more token checks."
           description: The node was overloaded, or had to wait for the leader. Run keystone token refusals to see when, and whose checks were slow.
       - alert: KeystoneSlowRevocations

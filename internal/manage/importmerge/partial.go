@@ -279,23 +279,6 @@ func (p *partialBatch) refusesUsername(u api.ImportUser) bool {
 	return lookAlike
 }
 
-// roleForEverybody returns the role that a row gets besides its own. Once a file gives the role user to some people only,
-// the others don't get it by default.
-func (p *partialBatch) roleForEverybody(u *api.ImportUser) string {
-	isUser := func(name string) bool { return iam.Fold(name) == iam.RoleUser }
-	if p.defaultRole != iam.RoleUser || slices.ContainsFunc(u.Roles, isUser) {
-		return p.defaultRole
-	}
-
-	id, _ := iam.ParseID(u.ID)
-	hadOwnProfile := slices.Contains(p.storedRecord(iam.ImportUser, id).ListedRoles, p.ownProfile)
-	importHasOwnProfile := p.sourceHas["roles"] && p.storedRecord(iam.ImportRole, p.ownProfile).Source == p.source
-	if slices.Contains(u.Roles, iam.RoleOwnProfile) || ((hadOwnProfile || importHasOwnProfile) && !p.ownProfile.IsZero()) {
-		return iam.RoleOwnProfile
-	}
-	return p.defaultRole
-}
-
 func (p *partialBatch) completeUser(u *api.ImportUser) {
 	id, _ := iam.ParseID(u.ID)
 	stored, exists := p.storedUser(id)
@@ -312,6 +295,7 @@ func (p *partialBatch) completeUser(u *api.ImportUser) {
 	}
 
 	if exists {
+		p.keepUnlearnedRoles(u, stored)
 		p.keepOmitted(u, stored)
 	}
 
