@@ -39,6 +39,7 @@ type APIKeys struct {
 type NewAPIKey struct {
 	Name, Days, Application string
 	Scopes                  []string
+	OldKey, Grace           string // of a rotation
 }
 
 func (k NewAPIKey) lasts(days int) bool { return strconv.Itoa(days) == cmp.Or(k.Days, "90") }

@@ -82,16 +82,16 @@ func (s *Site) revokeAPIKey(ctx context.Context, q *Request, h keyHolder, page *
 // createAPIKey creates a key, which may be the successor of another, and puts its secret on the page. If the form is
 // refused, it sets page.Faults instead.
 func (s *Site) createAPIKey(ctx context.Context, q *Request, h keyHolder, page *pages.APIKeys) (index uint64, err error) {
+	page.Entered = q.enteredKey()
 	id, err := q.formRequestID(h.owner, s.Now())
 	if page.Faults = stampFaults(err); page.Faults != nil {
-		page.Entered = q.enteredKey()
 		return 0, nil
 	}
 
 	var k iam.APIKey
 	refused := pages.APIKeyRefused
 	if q.Form.Has(fieldRotateKey) {
-		grace, wrong := strconv.ParseInt(q.Form.Get("grace"), 10, 64)
+		grace, wrong := strconv.ParseInt(page.Entered.Grace, 10, 64)
 		if wrong != nil { // it must not be taken for 0, which ends the old key
 			return 0, iam.Errorf(iam.InvalidRequest, "The form does not say how long the old key should keep working.")
 		}
@@ -101,11 +101,10 @@ func (s *Site) createAPIKey(ctx context.Context, q *Request, h keyHolder, page *
 			Owner:        h.owner,
 			Caller:       h.caller,
 			RequestID:    id,
-			KeyID:        q.Form.Get(fieldRotateKey),
+			KeyID:        page.Entered.OldKey,
 			GraceSeconds: grace,
 		})
 	} else {
-		page.Entered = q.enteredKey()
 		if page.Faults = missing(q.Form, "name"); page.Faults != nil {
 			return 0, nil
 		}
@@ -141,6 +140,8 @@ func (q *Request) enteredKey() pages.NewAPIKey {
 		Days:        q.Form.Get("days"),
 		Application: q.Form.Get("application"),
 		Scopes:      q.Form["scope"],
+		OldKey:      q.Form.Get(fieldRotateKey),
+		Grace:       q.Form.Get("grace"),
 	}
 }
 

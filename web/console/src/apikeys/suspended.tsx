@@ -21,13 +21,31 @@ function count(keys: Key[], ids: string[]): string {
 	return [(others > 0 || passwords === 0) && counted(others, "API key"), passwords > 0 && counted(passwords, "device password")].filter(Boolean).join(" and ");
 }
 
+type Selection = Schemas["SuspendedAPIKeysRequest"];
+
+// inParts sends "all" as several requests, because one would time out for tens of thousands of keys.
+async function inParts(chosen: Selection, send: (body: Selection) => Promise<{ ids: string[] }>): Promise<string[]> {
+	if (!chosen.all) {
+		return (await send(chosen)).ids;
+	}
+
+	const done: string[] = [];
+	for (;;) {
+		const { ids } = await send({ all: true, limit: 500, after: done.at(-1) });
+		if (ids.length === 0) {
+			return done;
+		}
+		done.push(...ids);
+	}
+}
+
 function actions(keys: Key[], warning: string): (Action | false)[] {
-	const resume = async (body: Schemas["SuspendedAPIKeysRequest"]) => {
-		const { ids } = await must(call.POST("/api/v1/admin/api-keys/suspended/resume", { body }));
+	const resume = async (chosen: Selection) => {
+		const ids = await inParts(chosen, (body) => must(call.POST("/api/v1/admin/api-keys/suspended/resume", { body })));
 		return <Note tone="good">Resumed {count(keys, ids)}.</Note>;
 	};
-	const discard = async (body: Schemas["SuspendedAPIKeysRequest"]) => {
-		const { ids } = await must(call.POST("/api/v1/admin/api-keys/suspended/discard", { body }));
+	const discard = async (chosen: Selection) => {
+		const ids = await inParts(chosen, (body) => must(call.POST("/api/v1/admin/api-keys/suspended/discard", { body })));
 		return <Note tone="good">Revoked {count(keys, ids)}.</Note>;
 	};
 	const fields = keys.map((key) => <Check key={key.id} label={label(key)} hint={details(key)} name={`key-${key.id}`} />);
