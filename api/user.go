@@ -211,7 +211,7 @@ type SessionsEnded struct {
 	// signing out another user.
 	BrowsersSignedOut int `json:"browsers_signed_out,omitzero"`
 	// The API keys and device passwords that have ended for good. Only in the response to signing out another user.
-	EndedKeys []Credential `json:"ended_keys,omitzero"`
+	EndedKeys *[]Credential `json:"ended_keys,omitempty"`
 	// The application certificates that can no longer be renewed. Only in the response to a lock-down.
 	EndedRenewals *EndedRenewals `json:"ended_renewals,omitzero"`
 }

@@ -102,12 +102,15 @@ func (a *API) endUserSessions(ctx context.Context, x *engine.Exchange, _ engine.
 
 	ended, index, err := a.Accounts.EndSessions(ctx, accounts.Target{Ref: x.Key("id"), By: by(x), Origin: x.Origin()})
 	x.Reflects(index)
-	return api.SessionsEnded{
+	done := api.SessionsEnded{
 		Message:            "All sessions terminated successfully",
 		SessionsTerminated: ended,
 		BrowsersSignedOut:  browsers,
-		EndedKeys:          keys,
-	}, err
+	}
+	if len(keys) > 0 {
+		done.EndedKeys = &keys
+	}
+	return done, err
 }
 
 // describeKeysOf returns a user's API keys and device passwords, or nil if there are none.

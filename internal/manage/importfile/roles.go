@@ -74,7 +74,7 @@ func (f *parsedFile) roleName(text string) (name, reason string) {
 func (f *parsedFile) addOwnProfileRole() {
 	f.hasUserRole = true
 
-	role := f.role(&row{kind: kindRole, name: iam.RoleOwnProfile})
+	role := f.role(&row{line: f.roles.byName[iam.RoleUser].line, kind: kindRole, name: iam.RoleOwnProfile})
 	role.description = "Lets imported users read and change their own profile"
 	role.scopes = []string{iam.ScopeReadProfile, iam.ScopeWriteProfile}
 	role.note("name", "is for the people who don't have the role \"user\" in the file, so that they can open their own profile")

@@ -248,8 +248,12 @@ func sessionEndCommand() *cobra.Command {
 	return cmd
 }
 
-func printEndedKeys(cmd *cobra.Command, keys []api.Credential) {
-	for _, key := range keys {
+func printEndedKeys(cmd *cobra.Command, keys *[]api.Credential) {
+	if keys == nil {
+		return
+	}
+
+	for _, key := range *keys {
 		fmt.Fprintf(cmd.ErrOrStderr(), "Also revoked: %s %q (%s).\n", key.Title, key.Name, key.ID)
 	}
 }
