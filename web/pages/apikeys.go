@@ -13,7 +13,7 @@ import (
 const APIKeyRefused Code = "api_key_refused"
 
 // APIKeyNotRotated means that a key or its owner's permissions have changed since the form was shown.
-const APIKeyNotRotated Code = "api_key_not_rotated"
+const APIKeyNotRotated Code = "api_key_not_rotated" //nolint:gosec // a name
 
 // APIKeys lists the API keys of a person or a robot. It sends revoke-key, or rotate-key and grace, or name, days,
 // application and any number of scope.

@@ -173,9 +173,11 @@ func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 		return tokenVerdict{string(view.StageToken), "The API key was revoked automatically. This happens, for example, when its owner loses access to the application, " +
 			"or when a second factor becomes required.", "If the owner still has access or gets it back, create a new API key."}
 	case k.PausedSince != 0:
-		return tokenVerdict{"api_key_paused", "An import paused the API key at " + dateOf(k.PausedSince.Unix()) + ", because its row " +
-			"is missing or not valid in the source database, or its owner is disabled there.",
-			"Correct the source, and import again. The key ends after a pause of 30 days."}
+		return tokenVerdict{
+			"api_key_paused", "An import paused the API key at " + dateOf(k.PausedSince.Unix()) + ", because its row " +
+				"is missing or not valid in the source database, or its owner is disabled there.",
+			"Correct the source, and import again. The key ends after a pause of 30 days.",
+		}
 	case access.APIKeySuspended(m.State, k):
 		return tokenVerdict{"api_key_suspended", "The API key was suspended after a restore or a recovery.", "Review the suspended keys with: keystone api-key suspended"}
 	}

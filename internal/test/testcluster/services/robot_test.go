@@ -239,8 +239,10 @@ func (m *merchant) wantKey(when string, n *testcluster.Node, sdk *client.Introsp
 	if said.Active != works {
 		m.Errorf("%s, the SDK accepts the key: %t (%v)", when, said.Active, err)
 	}
-	if m.passesGateway(n) != works || m.passesGateway(n) != works {
-		m.Errorf("%s, the gateway does not say %t", when, works)
+	for range 2 { // the second answer comes from the cache
+		if m.passesGateway(n) != works {
+			m.Errorf("%s, the gateway does not say %t", when, works)
+		}
 	}
 }
 
