@@ -27,7 +27,7 @@ export const synonyms = [
 	["point in time", "pitr"],
 	["failed", "dead", "broken", "crashed"],
 	["does not", "doesn't", "won't", "will not"],
-	["protect an api", "register an api", "create an api", "add an api", "resource server"],
+	["protect an api", "register an api"],
 	["api key", "personal access token", "api token", "long lived token", "static token"],
 	["service token", "client credentials", "machine to machine", "m2m", "service account", "machine user", "service user"],
 	["administrator", "admin", "superuser"],
